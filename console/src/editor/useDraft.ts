@@ -6,8 +6,9 @@ import { useDebouncedValue } from "@mantine/hooks";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useEffect, useMemo, useState } from "react";
 import { notifyError, refresh, useEnvironment, useWrite } from "@/client/calls";
-import { errorMessage, hasCode, sentenceCase, type Violation, violationsOf } from "@/client/errors";
+import { errorMessage, hasCode, type Violation, violationsOf } from "@/client/errors";
 import type { ManifestKind } from "@/client/names";
+import { describeNotice } from "@/client/notices";
 import { callerName } from "@/client/session";
 import { call } from "@/client/transport";
 import type { Editor } from "./context";
@@ -113,7 +114,7 @@ function useValidation(text: string | undefined, mode: ApplyMode | undefined): V
           signal,
         );
         const warnings = results.flatMap(({ notices }) =>
-          notices.map(({ path, message }) => ({ field: inDocument(path), description: sentenceCase(message) })),
+          notices.map((notice) => ({ field: inDocument(notice.path), description: describeNotice(notice) })),
         );
         return { violations: NO_VIOLATIONS, warnings };
       } catch (error) {

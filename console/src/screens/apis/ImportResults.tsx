@@ -2,6 +2,7 @@ import { type ApplyResult, ApplyResult_Outcome as Outcome } from "@admin/api_pb"
 import { Anchor, Box, Code, Group, Paper, Stack, Text } from "@mantine/core";
 import type { ReactNode } from "react";
 import { Link } from "react-router";
+import { describeNotice } from "@/client/notices";
 import { usePaths } from "@/ui/paths";
 import { Status, type Tone } from "@/ui/values";
 
@@ -36,7 +37,8 @@ export function ImportResults({ results, isDone }: { results: ApplyResult[]; isD
           </Group>
           {notices.map((notice) => (
             <Text key={notice.path + notice.message} size="sm">
-              {notice.path && <Code>{notice.path}</Code>} {notice.message}
+              {notice.line > 0 && `Line ${notice.line}: `}
+              {notice.path && <Code>{notice.path}</Code>} {describeNotice(notice)}
             </Text>
           ))}
           {diff && outcome === Outcome.UPDATED && (

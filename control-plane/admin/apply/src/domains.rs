@@ -3,7 +3,7 @@
 use std::{fmt, str::FromStr};
 
 use serde_json::{Value, json};
-use tidegate_model::{Notice, Violation};
+use tidegate_model::{Notice, NoticeCode, Violation};
 
 /// Maximum number of domains, and maximum length of one (RFC 1035 §2.3.4).
 const DOMAINS_MAX: usize = 100;
@@ -66,7 +66,7 @@ impl RestrictedDomains {
                 if host.is_empty() {
                     let first = &self.0[0];
                     let message = format!("set to {first}: APIs are restricted to domains here");
-                    notices.push(Notice::new("host-restricted", location, message));
+                    notices.push(Notice::new(NoticeCode::HostRestricted, location, message));
                     path.insert("host".to_owned(), json!(first));
                 } else if !self.contains(host) {
                     let expected = format!("a host in {}", self.0.join(" or "));

@@ -5,7 +5,7 @@ use tidegate_control_access::{Member, Membership, Principal, Target};
 use tidegate_control_admin_apply::service::FileService;
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_control_admin_identity::members;
-use tidegate_model::{Kind, Notice};
+use tidegate_model::{Kind, Notice, NoticeCode};
 use tidegate_state::StateReader;
 
 use crate::{convert::group::api_role, object::ObjectRef, submission::Submission};
@@ -44,7 +44,7 @@ pub(crate) fn prepare(
             "the group keeps roles that no specification has granted: see `tidegate member list --of group:{}`",
             group.name()
         );
-        notices.push(Notice::new("group-roles", "members", message));
+        notices.push(Notice::new(NoticeCode::GroupRoles, "members", message));
     }
     Ok(write)
 }

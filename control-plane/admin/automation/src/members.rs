@@ -7,7 +7,7 @@ use tidegate_control_access::{Member, Membership, Principal, Target, User};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, definition::text};
 use tidegate_control_admin_identity::members;
 use tidegate_model::{
-    Notice,
+    Notice, NoticeCode,
     access::{
         MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, USER, check_access_name, default_api_role,
     },
@@ -70,7 +70,7 @@ impl<'a> Members<'a> {
                 let path = format!("{field}[{index}]");
                 let Some((member, role)) = self.resolve(entry)? else {
                     notices.push(Notice::new(
-                        "unknown-member",
+                        NoticeCode::UnknownMember,
                         path,
                         "not applied, because it names no user, or no single group of this environment",
                     ));

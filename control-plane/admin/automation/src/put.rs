@@ -13,7 +13,7 @@ use tidegate_control_admin_core::{
     render, resource,
 };
 use tidegate_control_admin_subscriptions::subscriptions::Desired;
-use tidegate_model::{Kind, Notice};
+use tidegate_model::{Kind, Notice, NoticeCode};
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, SourceDocument};
 use tidegate_state::{Overlay, StateReader, op::WithdrawAsset};
 
@@ -179,7 +179,7 @@ impl Put {
             );
             converted
                 .notices
-                .push(Notice::new("review-required", "", message));
+                .push(Notice::new(NoticeCode::ReviewRequired, "", message));
         }
         Ok(converted)
     }
@@ -226,7 +226,7 @@ impl Put {
             response.ok_or_else(|| AdminError::Internal("a manifest has no result".to_owned()))?;
         result
             .notices
-            .retain(|notice| notice.code != apply::MANAGED_NOTICE);
+            .retain(|notice| notice.code != NoticeCode::Managed.as_str());
         if let Some(Object::Asset(kind, asset)) = stored
             && asset.value.is_deployed
             && !deploys

@@ -15,7 +15,7 @@ use tidegate_control_admin_core::{
     },
 };
 use tidegate_model::{
-    Notice, Violation,
+    Notice, NoticeCode, Violation,
     access::Action,
     certificate::{CERTIFICATE, Certificate, Source},
     document::PlainKind,
@@ -147,9 +147,9 @@ impl PlainHooks for Certificates {
             "the certificate is also valid for {}, but edges use it only for its hosts",
             names.join(", ")
         );
-        Ok(Vec::from_iter(
-            (!names.is_empty()).then(|| Notice::new("host-unused", "hosts", message)),
-        ))
+        Ok(Vec::from_iter((!names.is_empty()).then(|| {
+            Notice::new(NoticeCode::HostUnused, "hosts", message)
+        })))
     }
 
     fn owners(&self, environment: &EnvironmentId, document: &Value) -> Vec<Bytes> {

@@ -1,7 +1,7 @@
 //! Warnings about the credentials of LLM and MCP APIs.
 
 use tidegate_model::{
-    Notice,
+    Notice, NoticeCode,
     api::{Api, ApiKind, SecurityKind},
 };
 
@@ -24,7 +24,7 @@ pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
                     "endpointGroups[{group_index}].endpoints[{index}].{}",
                     credential.path
                 );
-                notices.push(Notice::new("key-in-clear", path, "everyone who reads the definition sees this key; use a secret or an encrypted property"));
+                notices.push(Notice::new(NoticeCode::KeyInClear, path, "everyone who reads the definition sees this key; use a secret or an encrypted property"));
             }
         }
     }
@@ -34,11 +34,11 @@ pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
     {
         if mcp.resource.is_none() && api.kind == ApiKind::McpProxy {
             let message = "set `resource` in the MCP entrypoint: without it, the audience of tokens is compared with a URL whose host the client names";
-            notices.push(Notice::new("mcp-resource", "listeners", message));
+            notices.push(Notice::new(NoticeCode::McpResource, "listeners", message));
         }
         if mcp.authorization_servers.is_empty() {
             let message = "set `authorizationServers` in the MCP entrypoint: without them, clients cannot discover where to get tokens";
-            notices.push(Notice::new("mcp-issuer", "listeners", message));
+            notices.push(Notice::new(NoticeCode::McpIssuer, "listeners", message));
         }
     }
 }

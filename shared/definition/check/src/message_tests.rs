@@ -149,7 +149,7 @@ fn an_entrypoint_without_an_endpoint_for_it_is_reported() {
         assert_eq!(
             notices
                 .iter()
-                .any(|notice| notice.code == "unserved-entrypoint"),
+                .any(|notice| notice.code.as_str() == "unserved-entrypoint"),
             is_reported,
             "{entrypoint}"
         );

@@ -6,7 +6,7 @@ use std::collections::HashSet;
 
 use tidegate_expression::Template;
 use tidegate_model::{
-    Notice, Violation,
+    Notice, NoticeCode, Violation,
     api::{
         Api, ApiKind, Endpoint, Entrypoint, HTTP_GET, HTTP_POST, KAFKA, Listener, MOCK,
         MessageEndpoint, MessageEntrypoint, RABBITMQ, SSE, TextField, WEBHOOK, incompatible_qos,
@@ -158,7 +158,7 @@ pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
             _ => continue,
         };
         let message = format!("every request fails: no endpoint has {side}.enabled");
-        notices.push(Notice::new("unserved-entrypoint", path, message));
+        notices.push(Notice::new(NoticeCode::UnservedEntrypoint, path, message));
     }
 }
 

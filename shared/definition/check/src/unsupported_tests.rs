@@ -133,6 +133,9 @@ fn a_login_without_providers_is_deployed_with_a_notice() {
         let steps = json!([{"policy": policy, "configuration": {"authenticationProviders": []}}]);
         let document = changed("/flows/0/request", steps);
         assert_eq!(reasons(&document), []);
-        assert_eq!(check(&document, &[]).notices[0].code, "missing-resource");
+        assert_eq!(
+            check(&document, &[]).notices[0].code.as_str(),
+            "missing-resource"
+        );
     }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Notice, OPENAPI_BYTES_MAX, Violation,
+    Notice, NoticeCode, OPENAPI_BYTES_MAX, Violation,
     document::{SOURCE_BYTES_MAX, SourceOptions, parse_values},
     import_openapi, page, text,
 };
@@ -76,7 +76,7 @@ fn check_remote(
     }
     Ok(remote.first().map(|(url, _)| {
         Notice::new(
-            "not-fetched",
+            NoticeCode::NotFetched,
             "$ref",
             format!("schemas outside the document, such as {url:?}, are not fetched"),
         )

@@ -404,7 +404,7 @@ fn an_update_follows_the_document_and_keeps_what_was_added() {
     );
     assert!(draft["apiVersion"] == "2" && draft["resources"] == newer["resources"]);
     assert_eq!(
-        Vec::from_iter(notices.iter().map(|notice| notice.code)),
+        Vec::from_iter(notices.iter().map(|notice| notice.code.as_str())),
         ["endpoint-kept", "flow-kept"]
     );
     let unchanged = draft.clone();

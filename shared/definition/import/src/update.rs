@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use serde_json::{Value, json};
-use tidegate_model::{Notice, OpenapiImport, Violation};
+use tidegate_model::{Notice, NoticeCode, OpenapiImport, Violation};
 
 const PHASES: [&str; 6] = [
     "request",
@@ -143,7 +143,7 @@ fn update_endpoints(
                 configuration.insert(field.clone(), value.clone());
             } else if configuration.get(field) != Some(value) {
                 notices.push(Notice::new(
-                    "endpoint-kept",
+                    NoticeCode::EndpointKept,
                     format!("endpointGroups[{index}]"),
                     format!("kept, although the document has the {field} {value}"),
                 ));
@@ -171,7 +171,7 @@ fn merged_flows(own: &[Value], imported: &[Value], notices: &mut Vec<Notice>) ->
                     flow["selectors"][0]["path"]
                 );
                 notices.push(Notice::new(
-                    "flow-kept",
+                    NoticeCode::FlowKept,
                     format!("flows[{}]", flows.len()),
                     message,
                 ));

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::codes::NoticeCode;
+
 /// Maximum number of characters of an offending value shown to the user.
 const VALUE_CHARACTERS_MAX: usize = 80;
 const REASON_CHARACTERS_MAX: usize = 1000;
@@ -80,22 +82,32 @@ impl fmt::Display for Violation {
 /// A non-fatal finding about a document.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Notice {
-    /// Stable code, such as `unknown-field`, `unknown-policy`, `renamed-id` or `converted`.
-    pub code: &'static str,
+    /// Stable code.
+    pub code: NoticeCode,
     /// Field path, as in [`Violation::path`].
     pub path: String,
     /// Human-readable message.
     pub message: String,
+    /// What the author can do about it, as a sentence.
+    pub remedy: String,
 }
 
 impl Notice {
-    /// Creates a notice about a path.
-    pub fn new(code: &'static str, path: impl Into<String>, message: impl Into<String>) -> Self {
+    /// Creates a notice about a path, with the remedy of its code.
+    pub fn new(code: NoticeCode, path: impl Into<String>, message: impl Into<String>) -> Self {
         Self {
             code,
             path: path.into(),
             message: message.into(),
+            remedy: code.remedy().to_owned(),
         }
+    }
+
+    /// Replaces the remedy of the code with a more specific one.
+    #[must_use]
+    pub fn with_remedy(mut self, remedy: impl Into<String>) -> Self {
+        self.remedy = remedy.into();
+        self
     }
 }
 

@@ -4,7 +4,7 @@ import { type Api, ApiService, type Notice } from "@admin/api_pb";
 import { Alert, List, Text } from "@mantine/core";
 import { type ReactNode, useMemo } from "react";
 import { useRead } from "@/client/calls";
-import { sentenceCase } from "@/client/errors";
+import { describeNotice } from "@/client/notices";
 import { ErrorAlert, Loading } from "@/ui/QueryState";
 import { describeChanges } from "./changes";
 import { useVersion, VersionDiff } from "./versions";
@@ -71,7 +71,7 @@ export function Messages({
   messages: (Notice | string)[];
 }): ReactNode {
   const text = (one: Notice | string) =>
-    typeof one === "string" ? one : `${sentenceCase(one.message)}${one.path && ` (${one.path})`}`;
+    typeof one === "string" ? one : `${describeNotice(one)}${one.path && ` (${one.path})`}`;
   return (
     messages.length > 0 && (
       <Alert role="region" color={color} title={title} py="xs">

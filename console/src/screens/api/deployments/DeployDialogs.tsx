@@ -6,6 +6,7 @@ import { type ReactNode, useState } from "react";
 import { useNavigate } from "react-router";
 import { useWrite } from "@/client/calls";
 import { errorKey } from "@/client/errors";
+import { describeNotice } from "@/client/notices";
 import { FormDialog } from "@/ui/dialogs";
 import { useUrlState } from "@/ui/paths";
 import { type ApiContext, useApiPath } from "../context";
@@ -21,7 +22,9 @@ function useDeploying(preview: ReturnType<typeof usePreview>) {
   const [navigate, livePath] = [useNavigate(), useApiPath("rollout")];
   const onSuccess = ({ number, notices, rollingOut }: Deployment) => {
     const unseen = notices.filter(({ message }) => !preview.data?.notices.some((shown) => shown.message === message));
-    for (const { message } of unseen) notifications.show({ id: message, color: "yellow", message, autoClose: 10_000 });
+    for (const message of unseen.map(describeNotice)) {
+      notifications.show({ id: message, color: "yellow", message, autoClose: 10_000 });
+    }
     if (rollingOut) navigate(livePath, { replace: true });
     else close(String(number));
   };

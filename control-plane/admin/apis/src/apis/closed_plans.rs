@@ -10,7 +10,7 @@ use tidegate_control_admin_core::{
     definition::{PlanStage, plan_id, plan_name, plans_of},
     lookup,
 };
-use tidegate_model::{Notice, document::entry_key};
+use tidegate_model::{Notice, NoticeCode, document::entry_key};
 use tidegate_state::ApiRecord;
 
 /// Maximum number of closed plans remembered after removal from the draft. The oldest are dropped
@@ -96,25 +96,22 @@ pub(super) fn rollback_notices(target: &Value, before: &Value, result: &Value) -
         if not_in(result, plan) {
             notices.push(stays_closed(String::new(), plan));
         } else if not_in(before, plan) {
-            notices.push(notice("plan-restored", plan, "is served again"));
+            notices.push(notice(NoticeCode::PlanRestored, plan, "is served again"));
         }
     }
     for plan in plans_of(before).iter().filter(|plan| not_in(target, plan)) {
         let what = "is not part of that deployment, and no longer served";
-        notices.push(notice("plan-withdrawn", plan, what));
+        notices.push(notice(NoticeCode::PlanWithdrawn, plan, what));
     }
     notices
 }
-
-/// Code of the notice for a plan that was not reopened.
-pub(super) const STAYS_CLOSED: &str = "plan-stays-closed";
 
 fn stays_closed(path: String, plan: &Value) -> Notice {
     let message = format!(
         "plan {:?} was closed and stays closed; to offer it again, add a plan with a new id",
         plan_name(plan)
     );
-    Notice::new(STAYS_CLOSED, path, message)
+    Notice::new(NoticeCode::PlanStaysClosed, path, message)
 }
 
 /// The fields by which [`assign_ids`](super::ids::assign_ids) recognises a plan.

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 use tidegate_control_admin_core::definition::{PlanStage, plan_id, plan_name, plans_of};
-use tidegate_model::{Notice, deployed_part::deployed_part, deployment::differences};
+use tidegate_model::{Notice, NoticeCode, deployed_part::deployed_part, deployment::differences};
 
 /// Paths that one notice names.
 const PATHS_MAX: usize = 10;
@@ -18,7 +18,7 @@ pub(super) fn notices(newest: &Value, draft: &Value, restored: &Value) -> Vec<No
             "plan {:?} is not deployed, and returns to staging; publish it again to offer it",
             plan_name(plan)
         );
-        Notice::new("plan-staged", "", message)
+        Notice::new(NoticeCode::PlanStaged, "", message)
     });
     staged
         .chain(lost_changes(
@@ -65,7 +65,7 @@ fn lost_changes(newest: &Value, draft: &Value, restored: &Value) -> Option<Notic
         "changes of the draft that were never deployed are lost: {}",
         paths.join(", ")
     );
-    (!paths.is_empty()).then(|| Notice::new("draft-changes-lost", "", message))
+    (!paths.is_empty()).then(|| Notice::new(NoticeCode::DraftChangesLost, "", message))
 }
 
 fn find<'a>(document: &'a Value, plan: &Value) -> Option<&'a Value> {

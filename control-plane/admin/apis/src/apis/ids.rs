@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use tidegate_control_admin_core::definition::{PlanStage, plan_id, text};
-use tidegate_model::{Notice, document::entry_key};
+use tidegate_model::{Notice, NoticeCode, document::entry_key};
 use tidegate_state::ApiId;
 
 /// Sets the ID of `document` to `api_id` and gives every plan an ID that is unique in the
@@ -50,14 +50,14 @@ pub fn assign_ids(
             continue;
         };
         if let Some(given) = given {
-            notices.push(Notice {
-                code: "renamed-id",
-                path: format!("plans[{index}].id"),
-                message: format!(
+            notices.push(Notice::new(
+                NoticeCode::RenamedId,
+                format!("plans[{index}].id"),
+                format!(
                     "plan id {given:?} belongs to another API; this plan has {id:?} and keeps the \
                      old one as crossId"
                 ),
-            });
+            ));
             fields.insert("crossId".to_owned(), Value::from(given));
         }
         fields.insert("id".to_owned(), Value::from(id));

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Principal, Target, decode};
 use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, write::Notices};
-use tidegate_model::{ApiObject, Kind, Notice, access::PRIMARY_OWNER};
+use tidegate_model::{ApiObject, Kind, Notice, NoticeCode, access::PRIMARY_OWNER};
 use tidegate_state::{
     ApiId, AssetSharing, Collection as _, EnvironmentId, Op, StateReader, level, op::PutAsset,
     query,
@@ -156,7 +156,7 @@ pub fn unconfirmed_owner(group: &Member) -> Notice {
     let message = format!(
         "the API gets no secrets of {group} until one of its members confirms the ownership with `tidegate member transfer`"
     );
-    Notice::new("unconfirmed-owner", "members", message)
+    Notice::new(NoticeCode::UnconfirmedOwner, "members", message)
 }
 
 /// Tells a caller who deploys an API that its owning group does not count yet.

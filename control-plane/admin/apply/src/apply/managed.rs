@@ -1,14 +1,11 @@
 //! Warns about changes to objects that a client of the Automation API manages.
 
 use tidegate_control_admin_core::{AdminError, managers, render};
-use tidegate_model::{Kind, Notice};
+use tidegate_model::{Kind, Notice, NoticeCode};
 use tidegate_proto::admin::v1::apply_result::Outcome;
 use tidegate_state::StateReader;
 
 use super::batch::Batch;
-
-/// The code of the notice.
-pub const MANAGED_NOTICE: &str = "managed";
 
 const KINDS: [Kind; 6] = [
     Kind::Api,
@@ -32,9 +29,11 @@ impl Batch<'_> {
             {
                 let message =
                     format!("the {kind} is managed by {manager}, which may undo this change");
-                result
-                    .notices
-                    .push(render::notice(&Notice::new(MANAGED_NOTICE, "", message)));
+                result.notices.push(render::notice(&Notice::new(
+                    NoticeCode::Managed,
+                    "",
+                    message,
+                )));
             }
         }
         Ok(())

@@ -13,7 +13,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_admin_identity::{members, members::grantable_role};
 use tidegate_model::{
-    Notice,
+    Notice, NoticeCode,
     access::{
         MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, ROLES_MAX, Scope, USER, check_access_name,
         default_api_role,
@@ -55,7 +55,7 @@ impl Import {
                     format!("{count} not applied, because the {what} does not exist here");
                 import
                     .notices
-                    .push(Notice::new("unknown-member", field, message));
+                    .push(Notice::new(NoticeCode::UnknownMember, field, message));
             }
         }
         Ok(import)
@@ -98,7 +98,7 @@ impl Import {
                         membership.member
                     );
                     self.notices
-                        .push(Notice::new("member-not-copied", "members", message));
+                        .push(Notice::new(NoticeCode::MemberNotCopied, "members", message));
                     continue;
                 }
             }

@@ -1,7 +1,7 @@
 //! Encrypts API properties. Plaintext goes no further than this module.
 
 use serde_json::{Map, Value};
-use tidegate_model::{Notice, Violation};
+use tidegate_model::{Notice, NoticeCode, Violation};
 use tidegate_sealing::{OpenError, PropertyRef, SealingKey, is_sealed};
 
 /// Flag that requests encryption of a plaintext value (as in Gravitee APIM 4.6).
@@ -33,7 +33,7 @@ pub(super) fn seal(
         match seal_property(fields, api, origin, key) {
             Ok(()) => {}
             Err(OpenError::NotSealed) => notices.push(Notice::new(
-                "foreign-secret",
+                NoticeCode::ForeignSecret,
                 path,
                 format!("{}; {REMEDY} before it is deployed", OpenError::NotSealed),
             )),
@@ -172,7 +172,7 @@ mod tests {
         let (kept, notices) = sealed("a", &foreign).unwrap();
         assert_eq!(kept, foreign);
         assert_eq!(
-            (notices[0].code, &*notices[0].path),
+            (notices[0].code.as_str(), &*notices[0].path),
             ("foreign-secret", "properties[0].value")
         );
     }

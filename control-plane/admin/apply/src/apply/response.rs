@@ -5,7 +5,7 @@ use bytes::Bytes;
 use prost::Message as _;
 use tidegate_control_admin_apis::deployments;
 use tidegate_control_admin_core::{AdminError, Committed, asset_kinds::stored_kind, render};
-use tidegate_model::AssetKind;
+use tidegate_model::{AssetKind, NoticeCode};
 use tidegate_proto::admin::v1::{
     ApplyResponse, ApplyResult, Deployment, Notice, apply_result::Outcome,
 };
@@ -30,11 +30,9 @@ pub(super) fn encode(results: Vec<ApplyResult>) -> Bytes {
         result.notices = kept;
         let omitted = all - result.notices.len();
         if omitted > 0 {
-            result.notices.push(Notice {
-                code: "more-notices".to_owned(),
-                path: String::new(),
-                message: format!("{omitted} more notices: `tidegate lint` shows them all"),
-            });
+            let message = format!("{omitted} more notices: `tidegate lint` shows them all");
+            let notice = tidegate_model::Notice::new(NoticeCode::MoreNotices, "", message);
+            result.notices.push(render::notice(&notice));
         }
     }
     response.encode_to_vec().into()

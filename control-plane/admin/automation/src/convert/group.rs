@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::definition::text;
-use tidegate_model::{Notice, access::USER};
+use tidegate_model::{Notice, NoticeCode, access::USER};
 
 use crate::json::items;
 
@@ -33,7 +33,7 @@ pub(super) fn to_definition(group: &Value, notices: &mut Vec<Notice>) -> Value {
         let message = format!(
             "all members get the role {api_role} in the group's APIs, {USER} in its applications, and no other role"
         );
-        notices.push(Notice::new("group-roles", "members", message));
+        notices.push(Notice::new(NoticeCode::GroupRoles, "members", message));
     }
     json!({"description": group["name"], "apiRole": api_role})
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::managers::Manager;
-use tidegate_model::{AssetKind, Notice, Violation, document::API_VERSION};
+use tidegate_model::{AssetKind, Notice, NoticeCode, Violation, document::API_VERSION};
 
 use super::{api, application, asset, group};
 use crate::{
@@ -47,7 +47,11 @@ pub(crate) fn to_manifest(
     let (mut spec, mut notices, id) = (specification.clone(), Vec::new(), named.id());
     for field in IGNORED {
         if !is_unset(&take(&mut spec, field)) {
-            notices.push(Notice::new("left-out", *field, "has no effect in Tidegate"));
+            notices.push(Notice::new(
+                NoticeCode::LeftOut,
+                *field,
+                "has no effect in Tidegate",
+            ));
         }
     }
     if let Some(fields) = spec.as_object_mut() {
@@ -65,7 +69,7 @@ pub(crate) fn to_manifest(
             asset::to_definition(kind, &mut spec, alias);
             if kind == AssetKind::Dictionary && alias != named.hrid {
                 let message = format!("expressions read this dictionary by the key {alias:?}");
-                notices.push(Notice::new("dictionary-key", "hrid", message));
+                notices.push(Notice::new(NoticeCode::DictionaryKey, "hrid", message));
             }
             deploys = specification["deployed"] != false;
         }

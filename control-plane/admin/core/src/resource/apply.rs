@@ -1,6 +1,6 @@
 //! Prepares the write that `apply` makes for one document of any kind.
 
-use tidegate_model::Notice;
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};
 use tidegate_state::{NamedRecord as _, Op};
 
@@ -116,7 +116,11 @@ fn check_etag<K: ResourceType>(
             "the document has an etag, but the {} does not exist",
             kind.name()
         );
-        return Ok(Some(Notice::new("stale-etag", "metadata.etag", message)));
+        return Ok(Some(Notice::new(
+            NoticeCode::StaleEtag,
+            "metadata.etag",
+            message,
+        )));
     };
     let current = kind.etag(stored);
     if expected == current {

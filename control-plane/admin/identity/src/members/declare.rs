@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tidegate_control_access::{Member, Membership, Principal, Target};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup};
 use tidegate_model::{
-    Notice, Violation,
+    Notice, NoticeCode, Violation,
     access::{Action, MemberSpec, MembersSpec, MembersTarget, OWNER, PRIMARY_OWNER, Permission},
     asset::AssetKind,
 };
@@ -48,7 +48,11 @@ pub fn declare(
     {
         let message = format!("not applied, because these are the members in {other}");
         return Ok(Declared {
-            notices: vec![Notice::new("other-environment", "environment", message)],
+            notices: vec![Notice::new(
+                NoticeCode::OtherEnvironment,
+                "environment",
+                message,
+            )],
             ..Declared::default()
         });
     }
@@ -76,7 +80,7 @@ pub fn declare(
             let message = format!("{} is a member too; --prune removes them", extra.member);
             declared
                 .notices
-                .push(Notice::new("unlisted-member", "members", message));
+                .push(Notice::new(NoticeCode::UnlistedMember, "members", message));
         }
         declared.unlisted.push(extra.clone());
     }

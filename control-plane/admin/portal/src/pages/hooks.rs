@@ -15,7 +15,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_score::{PAGES, page_key};
 use tidegate_model::{
-    Notice,
+    Notice, NoticeCode,
     access::{Permission, Scope},
     check_name,
     document::PlainKind,
@@ -94,10 +94,13 @@ impl PlainHooks for Pages {
                         .is_some(),
                 };
                 let message = format!("{name:?} does not exist, and matches no user");
-                notices
-                    .extend((!exists).then(|| {
-                        Notice::new("unknown-access", format!("access.{field}"), message)
-                    }));
+                notices.extend((!exists).then(|| {
+                    Notice::new(
+                        NoticeCode::UnknownAccess,
+                        format!("access.{field}"),
+                        message,
+                    )
+                }));
             }
         }
         Ok(notices)

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, slice};
 use tidegate_control_admin_core::{
     AdminError, DraftSummary, PlanSummary, PreparedWrite, lookup, render::notice as render_notice,
 };
-use tidegate_model::{Notice, document::SubscriptionDocument};
+use tidegate_model::{Notice, NoticeCode, document::SubscriptionDocument};
 use tidegate_proto::admin::v1::{ApplyResult, CreateSubscriptionRequest, apply_result::Outcome};
 use tidegate_state::{EnvironmentId, StateReader, SubscriptionRecord, SubscriptionStatus};
 
@@ -96,7 +96,7 @@ pub(super) fn warnings(plan: &PlanSummary, stored: Option<&SubscriptionRecord>) 
     let mut warnings = Vec::new();
     if plan.has_keys() && stored.is_none_or(|stored| stored.keys.is_empty()) {
         let message = "it has no API key: create one with `tidegate key renew --subscription ID`";
-        warnings.push(Notice::new("no-api-key", "", message));
+        warnings.push(Notice::new(NoticeCode::NoApiKey, "", message));
     }
     let status = stored.map(SubscriptionRecord::status);
     if let Some(status) = status.filter(|status| *status != SubscriptionStatus::Accepted) {
@@ -104,7 +104,7 @@ pub(super) fn warnings(plan: &PlanSummary, stored: Option<&SubscriptionRecord>) 
             "it is {}, and applying does not change that",
             status_name(status)
         );
-        warnings.push(Notice::new("subscription-state", "", message));
+        warnings.push(Notice::new(NoticeCode::SubscriptionState, "", message));
     }
     warnings
 }

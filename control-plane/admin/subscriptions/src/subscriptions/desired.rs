@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, slice};
 use tidegate_control_admin_core::{
     AdminError, DraftSummary, PlanSummary, PreparedWrite, WriteCall, lookup, mint,
 };
-use tidegate_model::Notice;
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_proto::admin::v1::CreateSubscriptionRequest;
 use tidegate_sealing::SealingKey;
 use tidegate_state::{
@@ -179,7 +179,7 @@ impl Desired {
             listed.push(key.hash.clone());
             match record.keys.iter_mut().find(|known| known.hash == key.hash) {
                 Some(known) if known.revoked_ms.is_some() => notices.push(Notice::new(
-                    "key-revoked",
+                    NoticeCode::KeyRevoked,
                     format!("apiKeys[{index}]"),
                     "the key stays revoked",
                 )),
@@ -193,7 +193,7 @@ impl Desired {
                     if known.expires_ms != key.expires_ms {
                         let path = format!("apiKeys[{index}]");
                         let message = "the key keeps the expiry that a renewal or a user has set";
-                        notices.push(Notice::new("key-expires", path, message));
+                        notices.push(Notice::new(NoticeCode::KeyExpires, path, message));
                     }
                 }
                 None => {

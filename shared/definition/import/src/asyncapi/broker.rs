@@ -1,7 +1,7 @@
 //! Chooses the broker, and builds its endpoint group.
 
 use serde_json::{Value, json};
-use tidegate_model::{Notice, Violation};
+use tidegate_model::{Notice, NoticeCode, Violation};
 use url::Url;
 
 use super::reference::{entries, items, resolved};
@@ -66,7 +66,7 @@ impl Broker {
             }
             if items(&server["security"]).next().is_some() {
                 let message = "the server requires credentials: add them to the security of the endpoint group";
-                notices.push(Notice::new("needs-credentials", &path, message));
+                notices.push(Notice::new(NoticeCode::NeedsCredentials, &path, message));
             }
             let address = address(document, server).map_err(|found| found.under(&path))?;
             return match address.split_once("://") {

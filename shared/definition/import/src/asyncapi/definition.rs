@@ -3,7 +3,9 @@
 use std::collections::HashSet;
 
 use serde_json::{Value, json};
-use tidegate_model::{Notice, Violation, document::SOURCE_BYTES_MAX, page::PageType, path_slug};
+use tidegate_model::{
+    Notice, NoticeCode, Violation, document::SOURCE_BYTES_MAX, page::PageType, path_slug,
+};
 
 use super::{
     address::Route,
@@ -63,7 +65,7 @@ fn definition(
         match flows.flow(channel) {
             Ok(flow) => all.push(flow),
             Err(reason) => flows.notices.push(Notice::new(
-                "left-out",
+                NoticeCode::LeftOut,
                 &channel.path,
                 format!("left out: {reason}"),
             )),
@@ -176,7 +178,7 @@ impl<'d> Flows<'d, '_> {
                         json!([{"policy": "json-validation", "configuration": {"schema": schema}}])
                 }
                 Err(reason) => self.notices.push(Notice::new(
-                    "not-validated",
+                    NoticeCode::NotValidated,
                     &channel.path,
                     format!("not validated: {reason}"),
                 )),

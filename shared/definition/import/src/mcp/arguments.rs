@@ -2,7 +2,7 @@
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use serde_json::{Value, json};
-use tidegate_model::{Notice, api::McpTool, reference::follow};
+use tidegate_model::{Notice, NoticeCode, api::McpTool, reference::follow};
 
 use super::{
     document::{FORM, Operation},
@@ -60,7 +60,7 @@ impl<'d> Arguments<'d> {
         }
         for gap in std::mem::take(&mut all.schemas.gaps) {
             all.note(
-                "schema-incomplete",
+                NoticeCode::SchemaIncomplete,
                 format!("a part of the schema accepts any value: {gap}"),
             );
         }
@@ -112,7 +112,7 @@ impl<'d> Arguments<'d> {
             let argument = self.names.unique(valid(name).as_deref().unwrap_or("path"));
             if argument != name {
                 self.note(
-                    "argument-renamed",
+                    NoticeCode::ArgumentRenamed,
                     format!("the path parameter {name:?} is the argument {argument:?}"),
                 );
             }
@@ -187,13 +187,13 @@ impl<'d> Arguments<'d> {
             return Err(format!("the required {what} {reason}"));
         }
         self.note(
-            "parameter-skipped",
+            NoticeCode::ParameterSkipped,
             format!("the {what} is left out: it {reason}"),
         );
         Ok(())
     }
 
-    pub(super) fn note(&mut self, code: &'static str, message: String) {
+    pub(super) fn note(&mut self, code: NoticeCode, message: String) {
         self.notices
             .push(Notice::new(code, self.operation.label(), message));
     }

@@ -1,7 +1,7 @@
 //! Reads a document as OpenAPI 3, and lists its operations.
 
 use serde_json::{Map, Value, json};
-use tidegate_model::{Notice, Violation, parse_openapi, reference::follow, text};
+use tidegate_model::{Notice, NoticeCode, Violation, parse_openapi, reference::follow, text};
 
 use crate::{
     bundle::{Files, bundle, parse},
@@ -90,7 +90,7 @@ pub(super) fn operations<'d>(document: &'d Value, notices: &mut Vec<Notice>) -> 
 
 pub(super) fn skipped(label: &str, reason: &str) -> Notice {
     Notice::new(
-        "operation-skipped",
+        NoticeCode::OperationSkipped,
         label,
         format!("gets no tool: {reason}"),
     )

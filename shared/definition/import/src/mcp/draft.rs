@@ -1,7 +1,7 @@
 //! Puts tools into the draft of an API.
 
 use serde_json::{Value, json};
-use tidegate_model::{Notice, Violation, api::MCP};
+use tidegate_model::{Notice, NoticeCode, Violation, api::MCP};
 
 use crate::json::items;
 
@@ -57,8 +57,8 @@ fn change(former: &Value, tools: &[Value]) -> Option<Notice> {
         .find(|tool| tool["toolDefinition"]["name"] == *name)
     {
         Some(tool) if tool == former => return None,
-        Some(_) => ("tool-replaced", "replaced"),
-        None => ("tool-removed", "removed"),
+        Some(_) => (NoticeCode::ToolReplaced, "replaced"),
+        None => (NoticeCode::ToolRemoved, "removed"),
     };
     Some(Notice::new(
         code,

@@ -32,7 +32,7 @@ fn each(generated: &Tools, field: &str) -> Vec<Value> {
 }
 
 fn codes(notices: &[Notice]) -> Vec<&str> {
-    notices.iter().map(|notice| notice.code).collect()
+    notices.iter().map(|notice| notice.code.as_str()).collect()
 }
 
 #[test]

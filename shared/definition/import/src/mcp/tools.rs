@@ -1,7 +1,7 @@
 //! Makes a tool of each selected operation.
 
 use serde_json::{Value, json};
-use tidegate_model::{Notice, Violation, document::SOURCE_BYTES_MAX};
+use tidegate_model::{Notice, NoticeCode, Violation, document::SOURCE_BYTES_MAX};
 
 use super::{
     arguments::Arguments,
@@ -152,7 +152,7 @@ fn tool(operation: &Operation<'_>, name: &str, notices: &mut Vec<Notice>) -> Res
     let mut arguments = Arguments::of(operation)?;
     if let Some(id) = operation.text("operationId").filter(|id| *id != name) {
         arguments.note(
-            "tool-renamed",
+            NoticeCode::ToolRenamed,
             format!("the operation {id:?} is the tool {name:?}"),
         );
     }
@@ -162,7 +162,7 @@ fn tool(operation: &Operation<'_>, name: &str, notices: &mut Vec<Notice>) -> Res
         .is_some()
     {
         arguments.note(
-            "servers-ignored",
+            NoticeCode::ServersIgnored,
             "has its own servers, but the tool calls the endpoints of the API".to_owned(),
         );
     }

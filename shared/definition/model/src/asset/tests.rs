@@ -185,7 +185,12 @@ fn recognises_management_api_response() {
             (kind, deployed),
             "{text}"
         );
-        assert!(document.notices.iter().all(|n| n.code != "unknown-field"));
+        assert!(
+            document
+                .notices
+                .iter()
+                .all(|n| n.code.as_str() != "unknown-field")
+        );
         Asset::from_canonical(kind, &document.canonical).unwrap();
     }
 }

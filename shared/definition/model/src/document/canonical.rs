@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use super::fields;
 use crate::{
     api::{FlowMode, PathOperator},
+    codes::NoticeCode,
     read::{Label, field_path, is_same_label, object_in_text},
     violation::Notice,
 };
@@ -254,7 +255,11 @@ fn normalize_label<L: Label>(
     let label = L::from_label(text).unwrap_or_else(|| {
         let message = format!("{text:?} is not known and is taken as {}", default.label());
         if notices.iter().all(|known| known.message != message) {
-            notices.push(Notice::new("default", field_path(path, name), message));
+            notices.push(Notice::new(
+                NoticeCode::Default,
+                field_path(path, name),
+                message,
+            ));
         }
         default
     });

@@ -67,7 +67,9 @@ fn describe(document: &SourceDocument) -> String {
             for notice in &api.notices {
                 text += &format!(
                     "notice: {}: {}: {}\n",
-                    notice.code, notice.path, notice.message
+                    notice.code.as_str(),
+                    notice.path,
+                    notice.message
                 );
             }
             for violation in validate_api(&api.canonical, &[]).err().unwrap_or_default() {
@@ -248,7 +250,7 @@ fn skips_gravitee_only_documents_with_notice() {
     let [SourceDocument::LeftOut { name, notice, .. }] = documents.as_slice() else {
         panic!("{documents:?}");
     };
-    assert_eq!((name.as_str(), notice.code), ("dev", "left-out"));
+    assert_eq!((name.as_str(), notice.code.as_str()), ("dev", "left-out"));
     let other = text.replace("ManagementContext", "Notification");
     let documents = parse_source("x", other.as_bytes()).unwrap();
     assert!(matches!(documents[0], SourceDocument::Unsupported { .. }));
@@ -280,7 +282,7 @@ fn unknown_fields(document: &Value) -> Vec<String> {
     let notices = one_api("x", document.to_string().as_bytes()).notices;
     let unknown = notices
         .into_iter()
-        .filter(|notice| notice.code == "unknown-field");
+        .filter(|notice| notice.code.as_str() == "unknown-field");
     unknown.map(|notice| notice.path).collect()
 }
 

@@ -8,7 +8,7 @@ use std::{
 use serde_json::{Value, json};
 
 use super::{DEPTH_MAX, PAGE, Page, PageType, Visibility, free_name, is_language};
-use crate::{Notice, Violation, media};
+use crate::{Notice, Violation, codes::NoticeCode, media};
 
 /// Marks the entry of a definition's `pages` that only refers to a stored page.
 pub const STORED_MARK: &str = "x-tidegate-stored";
@@ -78,7 +78,7 @@ pub fn from_gravitee(api_name: &str, pages: &[Value]) -> (Vec<(String, Page)>, V
             cause?
         );
         Some(Notice::new(
-            "page-left-out",
+            NoticeCode::PageLeftOut,
             format!("pages[{index}]"),
             message,
         ))

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{PAGE, PageType};
-use crate::{Notice, limits::PAGE_BYTES_MAX, text};
+use crate::{Notice, codes::NoticeCode, limits::PAGE_BYTES_MAX, text};
 
 /// Returns the manifest that keeps the source of an imported definition as its page.
 ///
@@ -40,5 +40,5 @@ pub fn documentation(definition: &Value, source: &[u8]) -> Result<Value, Notice>
 #[must_use]
 pub fn not_kept(cause: &str) -> Notice {
     let message = format!("the document is not kept as a page: {cause}");
-    Notice::new("no-documentation", "", message)
+    Notice::new(NoticeCode::NoDocumentation, "", message)
 }

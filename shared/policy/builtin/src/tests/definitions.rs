@@ -90,7 +90,7 @@ fn unknown_policies_block_deployment_only_when_enabled() {
     assert!(violations.is_empty(), "{violations:?}");
     let notices: Vec<(&str, &str)> = notices
         .iter()
-        .map(|notice| (notice.code, notice.path.as_str()))
+        .map(|notice| (notice.code.as_str(), notice.path.as_str()))
         .collect();
     assert_eq!(
         notices,
@@ -289,7 +289,7 @@ fn undeployable_step_is_stored_with_notice_and_rejected_on_deploy() {
     assert!(violations.is_empty(), "{violations:?}");
     let places: Vec<(&str, &str)> = notices
         .iter()
-        .map(|notice| (notice.code, notice.path.as_str()))
+        .map(|notice| (notice.code.as_str(), notice.path.as_str()))
         .collect();
     assert_eq!(
         places,

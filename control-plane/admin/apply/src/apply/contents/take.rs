@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{AdminError, definition::text, resource};
 use tidegate_control_admin_portal::{media, pages};
 use tidegate_control_score::PAGES;
 use tidegate_model::{
-    Notice,
+    Notice, NoticeCode,
     access::Action,
     page::{Page, from_gravitee},
 };
@@ -115,7 +115,7 @@ impl Batch<'_> {
             restore(document, before);
             (contents.files, contents.pages) = (Vec::new(), Vec::new());
             let message = "ignored: you may not change the documentation of the API";
-            let notice = Notice::new("page-left-out", first, message);
+            let notice = Notice::new(NoticeCode::PageLeftOut, first, message);
             notices = Vec::from_iter((!is_as_before).then_some(notice));
         }
         self.contents.push(contents);
@@ -249,7 +249,7 @@ impl Import<'_> {
             if has_source && (cause.is_none() || text(&entry, "content").is_none()) {
                 let message = "its source is kept in the definition, and never fetched";
                 self.notices
-                    .push(Notice::new("page-not-fetched", path, message));
+                    .push(Notice::new(NoticeCode::PageNotFetched, path, message));
             } else if let Some(cause) = &cause {
                 self.notices.push(left_out(&path, cause));
             }
@@ -310,7 +310,7 @@ impl Import<'_> {
                         name.unwrap_or(&old)
                     );
                     self.notices.push(Notice::new(
-                        "page-file-missing",
+                        NoticeCode::PageFileMissing,
                         format!("{PAGES_FIELD}[{position}]"),
                         message,
                     ));
@@ -369,7 +369,7 @@ fn restore(document: &mut Value, before: Option<&Value>) {
 
 fn left_out(path: &str, cause: &str) -> Notice {
     Notice::new(
-        "page-left-out",
+        NoticeCode::PageLeftOut,
         path,
         format!("stays in the definition: {cause}"),
     )

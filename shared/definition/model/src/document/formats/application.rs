@@ -8,6 +8,7 @@ use super::{
     native,
 };
 use crate::{
+    codes::NoticeCode,
     document::consumer_fields::application,
     limits,
     read::{JsonCursor, ViolationCollector},
@@ -66,7 +67,7 @@ fn left_out(spec: &Value) -> Vec<Notice> {
         "left out: an application has a name, a description, a client id and a certificate";
     let paths = unknown.into_iter().flatten().map(|notice| notice.path);
     paths
-        .map(|path| Notice::new("left-out", path, message))
+        .map(|path| Notice::new(NoticeCode::LeftOut, path, message))
         .collect()
 }
 

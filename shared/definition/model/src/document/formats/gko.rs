@@ -10,6 +10,7 @@ use super::{
     recognize::{Extras, finish},
 };
 use crate::{
+    codes::NoticeCode,
     document::{DocumentFormat, ExportInfo, SourceDocument, canonical, parse::take_text},
     read::{JsonCursor, ViolationCollector},
     slug::slug,
@@ -80,7 +81,7 @@ pub(super) fn read(mut manifest: JsonObject) -> Result<SourceDocument, Vec<Viola
                 "{}: kept, but templates of the operator are not resolved: the API cannot be deployed",
                 template.value
             );
-            Notice::new("operator-template", template.path, message)
+            Notice::new(NoticeCode::OperatorTemplate, template.path, message)
         }));
     }
     Ok(document)

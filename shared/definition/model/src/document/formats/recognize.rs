@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::{application, asset, envelope, fields::JsonObject, gko, native, subscription};
 use crate::{
     asset::AssetKind,
+    codes::NoticeCode,
     document::{ApiDocument, DocumentFormat, Manifest, SourceDocument, canonical, v2},
     read::{display_value, is_same_label},
     violation::{Notice, Violation},
@@ -84,7 +85,7 @@ fn manifest(
             kind: kind.to_owned(),
             name: metadata_name(&document),
             notice: Notice::new(
-                "left-out",
+                NoticeCode::LeftOut,
                 "",
                 "a ManagementContext is left out: it only holds the address of Gravitee",
             ),
@@ -145,7 +146,7 @@ pub(super) fn finish(
         .is_some_and(|state| !state.is_null() && state != "")
     {
         let message = "neither started nor stopped; it is kept but has no effect";
-        notices.push(Notice::new("unknown-field", "state", message));
+        notices.push(Notice::new(NoticeCode::UnknownField, "state", message));
     }
     let text = |name: &str| {
         document

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::document::consumer_fields::subscription;
 use crate::{
+    codes::NoticeCode,
     limits,
     read::{JsonCursor, ViolationCollector},
     violation::{Notice, Violation},
@@ -70,7 +71,7 @@ fn left_out(spec: &Value) -> Vec<Notice> {
             }
             _ => "left out: a subscription has an API, an application, a plan and an end",
         };
-        Notice::new("left-out", notice.path, message)
+        Notice::new(NoticeCode::LeftOut, notice.path, message)
     };
     unknown.into_iter().flatten().map(to_notice).collect()
 }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::fields::{JsonObject, is_empty, take};
 use crate::{
+    codes::NoticeCode,
     read::{VIOLATIONS_MAX, display_value, field_path},
     violation::{Notice, Violation},
 };
@@ -25,7 +26,8 @@ impl Conversion {
     /// Adds a notice that something behaves differently or is dropped.
     pub(super) fn notice(&mut self, path: impl Into<String>, message: impl Into<String>) {
         if self.notices.len() < NOTICES_MAX {
-            self.notices.push(Notice::new("converted", path, message));
+            self.notices
+                .push(Notice::new(NoticeCode::Converted, path, message));
         }
     }
 

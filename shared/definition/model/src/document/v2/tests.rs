@@ -250,7 +250,9 @@ fn converts_each_construct() {
             "{from}: {old}\n{document:#}"
         );
         assert!(
-            notices.iter().all(|notice| notice.code == "converted"),
+            notices
+                .iter()
+                .all(|notice| notice.code.as_str() == "converted"),
             "{from}: {notices:?}"
         );
     }

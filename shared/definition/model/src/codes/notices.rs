@@ -1,0 +1,190 @@
+//! The table of warning codes. `make fix` makes `docs/reference/warnings.md` from it.
+
+use super::declare::codes;
+
+codes! {
+    /// The kind of a [`Notice`](crate::Notice). The text of a released code never changes.
+    #[derive(PartialOrd, Ord)]
+    pub enum NoticeCode;
+
+    "Definitions" {
+        ConditionCanFail = "condition-can-fail": "A protective step is skipped if a header, a claim or another value is missing, because a condition then fails."
+            => "Compare the value with `null` before you use it.",
+        ConditionWithoutBraces = "condition-without-braces": "A condition is not written as an expression."
+            => "Write the condition as `{#…}`.",
+        Conflict = "conflict": "Two documents have the same name, ID or route, so `apply` rejects them together."
+            => "Change one of the documents, or check and apply them separately.",
+        Converted = "converted": "A setting of a v1 or v2 definition behaves differently after its conversion, or is dropped."
+            => "Check the converted definition, which `tidegate export` prints, and keep that in place of the old file.",
+        Default = "default": "A value is not known, and the default is used in its place."
+            => "Use one of the values that `tidegate explain` lists for the field.",
+        ExactButOpen = "exact-but-open": "An exact limit admits every request while its counter is unreachable."
+            => "Set `onUnreachable: closed`, or choose another `mode`.",
+        KeyInClear = "key-in-clear": "A provider's key is written in the definition."
+            => "Read the key from a secret or an encrypted property.",
+        LeftOut = "left-out": "A field or document has no counterpart in Tidegate, and is not stored."
+            => "Remove it from the file.",
+        McpIssuer = "mcp-issuer": "An MCP API requires tokens, but names no authorisation server."
+            => "Set `authorizationServers` in the MCP entrypoint.",
+        McpResource = "mcp-resource": "An MCP API requires tokens, but does not state its own URL."
+            => "Set `resource` in the MCP entrypoint.",
+        MisplacedStep = "misplaced-step": "A step of a shared policy group or of the organisation cannot work in its flow, or in an API that runs it."
+            => "Change the step or its flow, as the message says.",
+        MissingGroup = "missing-group": "A step names a shared policy group that does not exist."
+            => "Create the group, or correct the reference.",
+        MissingResource = "missing-resource": "A step or plan names no resource, or one that the API does not have."
+            => "Add an enabled resource to `resources`, and refer to it by its name.",
+        NoEffect = "no-effect": "A setting has no effect in this type of API, or without another setting."
+            => "Remove the setting.",
+        NoTerms = "no-terms": "A plan's `generalConditions` names no published Markdown page, so subscribers accept no terms."
+            => "Publish a Markdown page of the API, and name it in `generalConditions`.",
+        NotEnforced = "not-enforced": "A setting is meant to protect the API, and edges do not enforce it."
+            => "Protect the API in another way, and remove the setting.",
+        NotInherited = "not-inherited": "No endpoint inherits the `sharedConfiguration` of its group."
+            => "Set `inheritConfiguration: true` on the endpoints.",
+        OperatorTemplate = "operator-template": "A value contains a template of Gravitee's Kubernetes operator."
+            => "Replace the template with its value, or with a secret.",
+        RejectedByEdges = "rejected-by-edges": "A value can be deployed, but edges cannot use it."
+            => "Correct the value. Variables such as `${NAME}` are not substituted: use a property, a dictionary or a secret.",
+        SelectorPath = "selector-path": "A selector begins with the listener's path, although it is compared with the path after that."
+            => "Remove the listener's path from the selector. If requests do repeat it, write the selector without its first slash.",
+        Undeployable = "undeployable": "`apply --deploy` rejects the document."
+            => "Give the field the expected value.",
+        UndeployableStep = "undeployable-step": "A step uses something that edges cannot run."
+            => "Replace or remove the step.",
+        UnknownCaller = "unknown-caller": "A step needs the caller, but runs in the organisation's flows, before any plan."
+            => "Move the step to a plan or an API, for example as a shared policy group.",
+        UnknownField = "unknown-field": "A field is not known. It is stored, and has no effect."
+            => "Correct the name, or remove the field.",
+        UnknownPolicy = "unknown-policy": "A step names a policy that Tidegate does not have."
+            => "Correct the name, or remove the step.",
+        UnknownProperty = "unknown-property": "An expression reads a property that its variable does not have."
+            => "Correct the name of the property.",
+        UnknownResource = "unknown-resource": "A resource has a type or a setting that Tidegate does not support."
+            => "Replace the resource, or remove it.",
+        UnknownVariable = "unknown-variable": "An expression reads a variable that does not exist."
+            => "Correct the name of the variable.",
+        UnservedEntrypoint = "unserved-entrypoint": "No endpoint can serve an entrypoint of a message API."
+            => "Enable the `consumer` or `producer` of an endpoint, or remove the entrypoint.",
+        UnservedLoginPath = "unserved-login-path": "A login step does not run for its callback or logout path."
+            => "Choose a path that the step's flow selects, or let the flow select all paths.",
+        UnsupportedSecurity = "unsupported-security": "A plan has a security type that Tidegate does not have."
+            => "Choose another security type, or close the plan.",
+        UnusedStep = "unused-step": "A step is in a phase in which it does nothing."
+            => "Move the step to a phase that its policy supports, or remove it.",
+    }
+
+    "Applying and deploying" {
+        ClientAddressUntrusted = "client-address-untrusted": "A rule relies on the client's address, and an edge trusts `X-Forwarded-For` from every client."
+            => "Set `--trusted-proxies` on the edges.",
+        DictionaryKey = "dictionary-key": "Expressions read a dictionary by a key that differs from its `hrid`."
+            => "Use the reported key in expressions.",
+        DraftChangesLost = "draft-changes-lost": "A rollback discards changes of the draft that were never deployed."
+            => "Export the draft before the rollback if you need the changes.",
+        ForeignGroup = "foreign-group": "An API uses a shared policy group of another team."
+            => "Check that the API should depend on that team's steps.",
+        ForeignSecret = "foreign-secret": "A property was encrypted by another installation."
+            => "Give its value in clear text, with `encryptable: true`.",
+        GroupRoles = "group-roles": "The roles of a group's members differ from those in its specification."
+            => "Check the roles with `tidegate member list`.",
+        HostRestricted = "host-restricted": "A path without a host was given the environment's first domain."
+            => "Set `host` on the path.",
+        HostShared = "host-shared": "A host is also used by another team's API or certificate."
+            => "Check that both teams should use the host.",
+        HostUnused = "host-unused": "No API uses a host of a certificate."
+            => "Deploy an API on the host, or remove the host.",
+        KeyExpires = "key-expires": "A declared API key keeps an expiry that was set elsewhere."
+            => "Declare a new key.",
+        KeyRevoked = "key-revoked": "A declared API key stays revoked."
+            => "Declare a new key.",
+        Managed = "managed": "Terraform or an operator manages the resource, and may undo the change."
+            => "Make the change in the tool that manages the resource.",
+        MemberNotCopied = "member-not-copied": "A member of an API was not added to its copy."
+            => "Ask an administrator to add the member.",
+        MoreNotices = "more-notices": "The response has no room for further warnings."
+            => "Run `tidegate lint` on the files.",
+        NoApiKey = "no-api-key": "A subscription to a key plan has no key."
+            => "Create a key with `tidegate key renew`.",
+        NotPruned = "not-pruned": "No document describes a resource, but the caller may not delete it."
+            => "Ask its owner to delete it, or add its document.",
+        OtherEnvironment = "other-environment": "A list of members belongs to another environment."
+            => "Apply the document in that environment, or change its `environment`.",
+        PageFileMissing = "page-file-missing": "The file of a page's attachment is missing."
+            => "Upload the file, and attach it to the page.",
+        PageLeftOut = "page-left-out": "A page in a definition is not stored as a page."
+            => "Add the page with `tidegate page upload`.",
+        PageNotFetched = "page-not-fetched": "A page has an external source, which is never fetched."
+            => "Upload its content with `tidegate page upload`.",
+        PlanRestored = "plan-restored": "A rollback serves a plan again."
+            => "Close the plan if it should not be served.",
+        PlanStaged = "plan-staged": "A rollback returns a plan to staging."
+            => "Publish the plan again to offer it.",
+        PlanStaysClosed = "plan-stays-closed": "A closed plan cannot be reopened."
+            => "Add a plan with a new ID.",
+        PlanWithdrawn = "plan-withdrawn": "A rollback stops serving a plan."
+            => "Deploy a definition with the plan if its subscribers still need it.",
+        RenamedId = "renamed-id": "A plan's ID belongs to another API, so the plan has a new one."
+            => "Remove `id` from the plan, or use the new ID.",
+        ReferencesRenamed = "references-renamed": "Notifiers or dashboards named a renamed API or application, and now have its new name."
+            => "Change the name in their files too, if they have files.",
+        ReferencesStale = "references-stale": "Notifiers or dashboards keep the old name of an API or application, because the feature level is below 7."
+            => "Change the name in those notifiers and dashboards.",
+        ReviewRequired = "review-required": "A draft is stored, but needs a review before its deployment."
+            => "Run `tidegate review ask`, and apply again once the review is accepted.",
+        RolloutKeepsPlan = "rollout-keeps-plan": "A rollout withdraws a keyless plan, which the edges outside its waves still serve."
+            => "To close the plan on all edges at once, run `tidegate rollout promote`.",
+        RolloutSkipped = "rollout-skipped": "Nothing was being served, so the deployment went to all edges at once."
+            => "No action is needed.",
+        RolloutWithoutAnalytics = "rollout-without-analytics": "A rollout has gates on traffic, but a version of the API has no analytics."
+            => "Watch this rollout yourself, and keep `analytics.enabled` on for later ones.",
+        RouteShadowed = "route-shadowed": "Requests for a path can reach another team's API."
+            => "Choose another host or path, unless this is intended.",
+        RouteTaken = "route-taken": "A path takes requests from another team's API."
+            => "Choose another host or path, unless this is intended.",
+        ShadowedName = "shadowed-name": "A name or ID also identifies another resource."
+            => "Rename one of the resources.",
+        StaleEtag = "stale-etag": "A document has an etag, but its resource does not exist."
+            => "Remove `metadata.etag`.",
+        SubscriptionState = "subscription-state": "A declared subscription is not active, and applying does not change its state."
+            => "Change its state with `tidegate subscription`.",
+        UnconfirmedOwner = "unconfirmed-owner": "The group that owns an API has not confirmed its ownership."
+            => "Ask a member of the group to run `tidegate member transfer`.",
+        UnknownAccess = "unknown-access": "A page's access list names a group or role that does not exist."
+            => "Create it, or correct the name.",
+        UnknownMember = "unknown-member": "A member is a user or group that does not exist."
+            => "Create the user or group, and apply again.",
+        UnlistedMember = "unlisted-member": "A member exists that the document does not list."
+            => "List the member, or apply with `--prune`.",
+    }
+
+    "Importing" {
+        ArgumentRenamed = "argument-renamed": "A tool's argument has another name than its parameter."
+            => "Use the reported name in clients.",
+        EndpointKept = "endpoint-kept": "An update keeps an endpoint that differs from the document's server."
+            => "Edit the endpoint if it should follow the document.",
+        FlowKept = "flow-kept": "An update keeps a flow whose operation is gone, because it has steps of its own."
+            => "Remove the flow if it is no longer needed.",
+        NeedsCredentials = "needs-credentials": "The document's server requires credentials."
+            => "Add them to `security` of the endpoint group.",
+        NoDocumentation = "no-documentation": "The imported document is not stored as a page."
+            => "Add the page with `tidegate page upload`.",
+        NotFetched = "not-fetched": "The document refers to schemas at a URL, which are not fetched."
+            => "Save the schemas as files, and refer to those.",
+        NotValidated = "not-validated": "The messages of a channel are not validated."
+            => "Add a validation step to the channel's flow.",
+        OperationSkipped = "operation-skipped": "An operation gets no tool."
+            => "Correct the operation, or write its tool in the definition.",
+        ParameterSkipped = "parameter-skipped": "A parameter is not an argument of its tool."
+            => "Set the parameter in a step if the backend needs it.",
+        SchemaIncomplete = "schema-incomplete": "A part of a tool's schema accepts any value."
+            => "Complete the tool's `inputSchema`.",
+        ServersIgnored = "servers-ignored": "An operation has its own servers, but its tool calls the API's endpoints."
+            => "Check that the API's endpoints serve the operation.",
+        ToolRemoved = "tool-removed": "An update removes a tool."
+            => "Check that no client needs the tool.",
+        ToolRenamed = "tool-renamed": "A tool has another name than its operation."
+            => "Use the reported name in clients, or change the `operationId`.",
+        ToolReplaced = "tool-replaced": "An update replaces a tool."
+            => "Repeat any changes that you had made to the tool.",
+    }
+}
