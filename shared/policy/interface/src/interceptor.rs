@@ -1,7 +1,8 @@
 //! Interceptors around the endpoint call, and reporting hooks that policies attach to an exchange.
 
-use std::{borrow::Cow, fmt, sync::Arc};
+use std::{borrow::Cow, fmt, rc::Rc, sync::Arc, time::Duration};
 
+use bytes::Bytes;
 use tidegate_expression::{Text, Value};
 
 use crate::{exchange::Exchange, future::BoxFuture, outcome::Failure, services::Services};
@@ -10,7 +11,7 @@ use crate::{exchange::Exchange, future::BoxFuture, outcome::Failure, services::S
 ///
 /// A request step adds one to [`Exchange::interceptors`]; the last one added is the outermost. The
 /// request's headers and content stay in the exchange after a call, so that it can be retried. An
-/// interceptor that retries must declare that it needs the content.
+/// interceptor that retries calls [`Invocation::keep_request`] first.
 pub trait Interceptor: Send + Sync + fmt::Debug {
     /// Leaves a response in the exchange.
     fn around<'a>(
@@ -21,6 +22,9 @@ pub trait Interceptor: Send + Sync + fmt::Debug {
     ) -> BoxFuture<'a, Result<(), Box<Failure>>>;
 }
 
+/// Takes the copy of a complete body.
+pub type BodyReceiver = Box<dyn FnOnce(Bytes)>;
+
 /// The inner call that an interceptor wraps.
 pub trait Invocation {
     /// Calls the inner interceptors and the endpoint, and leaves the response's head in the
@@ -30,6 +34,15 @@ pub trait Invocation {
         exchange: &'a mut Exchange,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>>;
 
+    /// Makes the request repeatable. Its body is buffered, unless it is a stream, which is recorded as it passes.
+    fn keep_request<'a>(
+        &'a mut self,
+        exchange: &'a mut Exchange,
+    ) -> BoxFuture<'a, Result<(), Box<Failure>>>;
+
+    /// Returns the stream that [`Invocation::keep_request`] records.
+    fn request_stream(&self) -> Option<Rc<dyn RequestStream>>;
+
     /// Reads the response's body into `exchange.response.content`, if it is not there yet.
     fn read_response<'a>(
         &'a mut self,
@@ -38,6 +51,30 @@ pub trait Invocation {
 
     /// Drops the last call's response, including its body, before a retry or a local response.
     fn discard_response(&mut self, exchange: &mut Exchange);
+
+    /// Lets the response's body stream, and gives `receiver` a copy at its end. There is no copy of a body that fails,
+    /// has trailers, or exceeds `bytes_max` or its API's share of memory.
+    fn copy_response(&mut self, bytes_max: usize, receiver: BodyReceiver);
+
+    /// Returns the request's endpoint group, if the API splits its traffic. Before a call, it chooses the group that the
+    /// call then prefers. After a call, it returns the group that has responded.
+    fn split_group(&mut self, exchange: &Exchange) -> Option<Text>;
+
+    /// Returns whether the last call, whose error is `failure`, has failed so far. `None` means that the call says
+    /// nothing about the endpoint, as when the client is at fault or the edge has shed it.
+    fn has_failed(&self, exchange: &Exchange, failure: Option<&Failure>) -> Option<bool>;
+
+    /// Calls `notify` if the endpoint aborts the body of the last response, or reports a failure at its end.
+    fn on_body_failure(&mut self, notify: Box<dyn FnOnce()>);
+}
+
+/// A request body that reaches the endpoint while the client is still sending it.
+pub trait RequestStream {
+    /// Whether all that was sent of it can be sent again.
+    fn is_repeatable(&self) -> bool;
+
+    /// Returns how long the current call has waited for its endpoint alone; zero while it waits for the client.
+    fn endpoint_wait(&self) -> Duration;
 }
 
 /// Data that policies add to the exchange's access-log record.

@@ -1,7 +1,7 @@
 //! Username and password authentication against the resources that a policy lists.
 
-use tidegate_expression::{Text, Value};
-use tidegate_policy::{Exchange, Identity, Outcome, ResourceError, Services};
+use tidegate_expression::Text;
+use tidegate_policy::{Exchange, Identity, Outcome, Principal, ResourceError, Services};
 
 use crate::support::failures::internal_error;
 
@@ -40,10 +40,12 @@ pub(crate) async fn find_user(
     Err(reject(cause))
 }
 
-/// Sets the attributes `user` and `user.<attribute>`.
+/// Identifies the caller, and sets the attributes `user` and `user.<attribute>`.
 pub(crate) fn set_user_attributes(identity: Identity, exchange: &mut Exchange) -> Outcome {
+    let user = Text::from(identity.user);
+    exchange.identify(Principal::User(user.clone()));
     let attributes = &mut exchange.attributes;
-    attributes.set_platform("user", Value::from(identity.user));
+    attributes.set_platform("user", user);
     for (name, value) in identity.attributes {
         let name = Text::from(format!("gravitee.attribute.user.{name}"));
         if !attributes.set(&name, value) {

@@ -8,9 +8,11 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::executor::block_on;
+use tidegate_expression::Text;
 use tidegate_policy::{
-    BoxFuture, Cache, CallError, Compute, Exchange, Failure, HttpClient, Interceptor, Invocation,
-    Job, OutboundCall, Overloaded, Resource, ResourceError, Resources, Services, Tasks,
+    BodyReceiver, BoxFuture, Cache, CallError, Compute, Exchange, Failure, HttpClient, Interceptor,
+    Invocation, Job, OutboundCall, Overloaded, RequestStream, Resource, ResourceError, Resources,
+    Services, Tasks,
 };
 
 /// Records calls and returns the same response to each.
@@ -221,6 +223,17 @@ impl FakeEndpoint {
 }
 
 impl Invocation for FakeEndpoint {
+    fn keep_request<'a>(
+        &'a mut self,
+        _: &'a mut Exchange,
+    ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    fn request_stream(&self) -> Option<Rc<dyn RequestStream>> {
+        None
+    }
+
     fn call<'a>(
         &'a mut self,
         exchange: &'a mut Exchange,
@@ -259,6 +272,21 @@ impl Invocation for FakeEndpoint {
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(std::future::ready(Ok(())))
     }
+
+    fn copy_response(&mut self, _bytes_max: usize, _receiver: BodyReceiver) {}
+
+    fn split_group(&mut self, _exchange: &Exchange) -> Option<Text> {
+        None
+    }
+
+    fn has_failed(&self, exchange: &Exchange, failure: Option<&Failure>) -> Option<bool> {
+        match failure {
+            Some(failure) => failure.status.is_server_error().then_some(true),
+            None => Some(exchange.response.status.is_server_error()),
+        }
+    }
+
+    fn on_body_failure(&mut self, _notify: Box<dyn FnOnce()>) {}
 
     fn discard_response(&mut self, exchange: &mut Exchange) {
         self.discarded += 1;

@@ -2,6 +2,7 @@
 
 mod ai;
 mod attributes;
+mod caller;
 mod conditions;
 mod content;
 mod cookie;
@@ -16,12 +17,14 @@ mod request;
 mod response;
 mod scope;
 mod state;
+mod streaming;
 #[cfg(test)]
 mod tests;
 
 pub use ai::{AiCall, McpCall, TokenBudget};
 pub use attributes::Attributes;
 pub(crate) use attributes::without_prefix;
+pub use caller::Principal;
 pub use conditions::FailedConditions;
 pub use content::Content;
 pub use cookie::cookies;

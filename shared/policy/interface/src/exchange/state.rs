@@ -8,6 +8,7 @@ use tidegate_expression::{Condition, EvalCost, Requirements, TimeAndRandom, Valu
 use super::{
     AiCall,
     attributes::Attributes,
+    caller::Principals,
     conditions::FailedConditions,
     content::Content,
     request::ExchangeRequest,
@@ -63,6 +64,7 @@ pub struct Exchange {
     pub message: Option<Box<Message>>,
     /// Present if the request is for an LLM API, or of an MCP client.
     pub ai: Option<Box<AiCall>>,
+    pub(super) principals: Principals,
     /// In a cell, because flows are chosen while parts of the exchange are borrowed.
     pub(super) failed_conditions: RefCell<Option<Box<FailedConditions>>>,
     pub(super) time_and_random: Arc<dyn TimeAndRandom>,
@@ -96,6 +98,7 @@ impl Exchange {
             entrypoint: None,
             message: None,
             ai: None,
+            principals: Principals::None,
             failed_conditions: RefCell::default(),
             time_and_random: Arc::clone(&services.time_and_random),
         }

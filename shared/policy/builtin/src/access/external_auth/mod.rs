@@ -6,6 +6,7 @@ mod ext_authz;
 mod grpc_check;
 mod http_check;
 mod policy;
+mod principal;
 mod query;
 #[cfg(test)]
 mod tests;

@@ -299,3 +299,21 @@ fn the_service_gets_no_forged_identity_or_address() {
         )]
     );
 }
+
+#[test]
+fn the_response_headers_of_the_other_protocol_cannot_be_forged() {
+    let http = FakeHttp::responding(
+        200,
+        &[("grpc-status", "0"), ("x-role", "reader")],
+        "\0\0\0\0\0",
+    );
+    for (protocol, section, expected) in [
+        ("http", "grpc", &["x-role: reader", "x-tenant: acme"][..]),
+        ("grpc", "http", &["x-tenant: acme"][..]),
+    ] {
+        let configuration = json!({"protocol": protocol, "target": "http://auth", section: {"allowedResponseHeaders": ["X-User", "X-Role", "a b"]}});
+        let mut exchange = with_headers(&[("x-user", "root"), ("x-role", "admin")]);
+        assert!(check(&configuration, &http, &mut exchange).is_continue());
+        assert_eq!(lines(&exchange.request.headers), expected);
+    }
+}

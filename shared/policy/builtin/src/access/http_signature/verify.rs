@@ -7,7 +7,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{StatusCode, header::AUTHORIZATION};
 use percent_encoding::percent_decode_str;
 use tidegate_expression::Template;
-use tidegate_policy::{AsyncPolicy, Exchange, Failure, Outcome, Progress, Services};
+use tidegate_policy::{AsyncPolicy, Exchange, Failure, Outcome, Principal, Progress, Services};
 
 use super::{
     parse::SignatureParams,
@@ -35,7 +35,7 @@ pub(super) struct SignatureCheck {
 }
 
 impl SignatureCheck {
-    fn check(&self, exchange: &Exchange, now_ms: u64) -> Result<(), String> {
+    fn check(&self, exchange: &Exchange, now_ms: u64) -> Result<Principal, String> {
         let name = match self.scheme {
             SignatureScheme::Authorization => AUTHORIZATION,
             SignatureScheme::Signature => SIGNATURE,
@@ -62,7 +62,8 @@ impl SignatureCheck {
             .filter(|secret| !secret.is_empty())
             .ok_or("the secret evaluates to nothing")?;
         let key = algorithm.key(secret.as_bytes());
-        self.verify(&parsed, &key, exchange)
+        self.verify(&parsed, &key, exchange)?;
+        Ok(Principal::KeyId(parsed.key_id.into()))
     }
 
     fn algorithm(&self, name: &str) -> Result<Algorithm, String> {
@@ -169,7 +170,10 @@ impl AsyncPolicy for SignatureCheck {
         services: &'a Services,
     ) -> Progress<'a> {
         match self.check(exchange, services.time_and_random.now_ms()) {
-            Ok(()) => Progress::Done(Outcome::Continue),
+            Ok(signer) => {
+                exchange.identify(signer);
+                Progress::Done(Outcome::Continue)
+            }
             Err(cause) => Progress::fail(
                 Failure::new(StatusCode::UNAUTHORIZED)
                     .with_key(INVALID_SIGNATURE)

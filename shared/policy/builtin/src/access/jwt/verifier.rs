@@ -7,7 +7,7 @@ use std::{
 
 use http::{StatusCode, header::AUTHORIZATION};
 use tidegate_expression::{Requirements, Text, Value};
-use tidegate_policy::{BoxFuture, ConfigError, Exchange, Failure, Services};
+use tidegate_policy::{BoxFuture, ConfigError, Exchange, Failure, Principal, Services};
 
 use super::{
     INVALID_BINDING, INVALID_TOKEN,
@@ -181,10 +181,15 @@ impl JwtVerifier {
             self.cache.insert(token, key, now_ms);
         }
         exchange.token_expiry_ms = validity.expires_at_ms();
+        let user = token.text_claim(&self.user_claim);
+        exchange.identify(match user {
+            Some(_) => Principal::Claims(Arc::clone(&token.content.claims)),
+            None => Principal::Token(token.text.clone()),
+        });
         let attributes = &mut exchange.attributes;
         attributes.set_platform("jwt.token", token.text.clone());
         attributes.set_platform("oauth.client_id", self.client_id(token));
-        attributes.set_platform("user", token.text_claim(&self.user_claim));
+        attributes.set_platform("user", user);
         if self.extracts_claims {
             let claims = Arc::clone(&token.content.claims);
             attributes.set_platform("jwt.claims", Value::Map(claims));

@@ -11,7 +11,8 @@ use http::{
 };
 use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
-    Cache, ConfigError, Exchange, Failure, Introspection, OAuth2Provider, ResourceError, Services,
+    Cache, ConfigError, Exchange, Failure, Introspection, OAuth2Provider, Principal, ResourceError,
+    Services,
 };
 
 use super::{
@@ -156,6 +157,7 @@ impl OAuth2Verifier {
         }
         let user = introspection.payload.get(&user_claim).map(Value::from);
         let client = self.client_id(introspection);
+        exchange.identify(Principal::Token(token.clone()));
         let attributes = &mut exchange.attributes;
         attributes.set_platform("oauth.access_token", token);
         attributes.set_platform("oauth.client_id", client);
