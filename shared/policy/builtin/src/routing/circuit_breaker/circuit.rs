@@ -49,7 +49,8 @@ enum State {
 #[derive(Debug, Default)]
 struct Window {
     calls: Vec<CallOutcome>,
-    next: usize,
+    /// The number of calls that were ever added.
+    added: usize,
     failed: u64,
     slow: u64,
 }
@@ -58,6 +59,14 @@ struct Window {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Permit {
     generation: u64,
+}
+
+/// A recorded call, whose body may still fail.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Recorded {
+    generation: u64,
+    /// Its number in the window; `None` for the trial that has closed the circuit.
+    number: Option<usize>,
 }
 
 impl Circuit {
@@ -89,14 +98,21 @@ impl Circuit {
         })
     }
 
-    /// Records a call's outcome.
-    pub(super) fn record(&mut self, permit: Permit, call: CallOutcome, now_nanos: u64) {
+    /// Records a call's outcome at its response head. Returns `None` if the rest of the call cannot matter.
+    pub(super) fn record(
+        &mut self,
+        permit: Permit,
+        call: CallOutcome,
+        now_nanos: u64,
+    ) -> Option<Recorded> {
         if permit.generation != self.generation {
-            return;
+            return None;
         }
+        let mut number = None;
         let opens = match &mut self.state {
-            State::Open { .. } => return,
+            State::Open { .. } => return None,
             State::Closed(window) => {
+                number = Some(window.added);
                 window.push(call, self.thresholds.window);
                 window.exceeds(&self.thresholds)
             }
@@ -111,6 +127,38 @@ impl Circuit {
             }
         };
         if opens {
+            self.transition(State::Open {
+                since_nanos: now_nanos,
+            });
+        }
+        (!opens && !call.is_failed).then_some(Recorded {
+            generation: self.generation,
+            number,
+        })
+    }
+
+    /// Turns a recorded success into a failure. If calls were recorded only at their end, healthy streams that stay open
+    /// would never count, and a trial could last for ever.
+    pub(super) fn record_late_failure(&mut self, call: Recorded, now_nanos: u64) {
+        let window = match &mut self.state {
+            State::Closed(window) if call.generation == self.generation => window,
+            _ => return,
+        };
+        let size = self.thresholds.window;
+        match call.number.filter(|number| window.added - number <= size) {
+            Some(number) => {
+                window.calls[number % size].is_failed = true;
+                window.failed += 1;
+            }
+            None => window.push(
+                CallOutcome {
+                    is_failed: true,
+                    is_slow: false,
+                },
+                size,
+            ),
+        }
+        if window.exceeds(&self.thresholds) {
             self.transition(State::Open {
                 since_nanos: now_nanos,
             });
@@ -137,11 +185,11 @@ impl Window {
         if self.calls.len() < size {
             self.calls.push(call);
         } else {
-            let oldest = std::mem::replace(&mut self.calls[self.next], call);
+            let oldest = std::mem::replace(&mut self.calls[self.added % size], call);
             self.failed -= u64::from(oldest.is_failed);
             self.slow -= u64::from(oldest.is_slow);
         }
-        self.next = (self.next + 1) % size;
+        self.added += 1;
         self.failed += u64::from(call.is_failed);
         self.slow += u64::from(call.is_slow);
     }

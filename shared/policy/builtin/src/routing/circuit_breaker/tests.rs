@@ -35,7 +35,7 @@ fn is_open_after(calls: &[CallOutcome], window: usize) -> bool {
     let mut circuit = circuit(window);
     for call in calls {
         match circuit.try_acquire(0) {
-            Some(permit) => circuit.record(permit, *call, 0),
+            Some(permit) => _ = circuit.record(permit, *call, 0),
             None => return true,
         }
     }
@@ -55,6 +55,27 @@ fn failure_or_slow_rate_opens_circuit() {
         (&[GOOD, SLOW, SLOW], 2, true),
     ] {
         assert_eq!(is_open_after(calls, window), is_open, "{calls:?}");
+    }
+}
+
+#[test]
+fn a_call_whose_body_fails_counts_as_one_failure() {
+    // With six calls, the first two have left the window.
+    for count in [4, 6] {
+        let mut circuit = circuit(4);
+        let permit = circuit.try_acquire(0).unwrap();
+        let calls = Vec::from_iter((0..count).map(|_| circuit.record(permit, GOOD, 0).unwrap()));
+        circuit.record_late_failure(calls[0], 0);
+        assert!(circuit.try_acquire(0).is_some());
+        circuit.record_late_failure(calls[1], 0);
+        assert!(circuit.try_acquire(0).is_none());
+
+        let trial = circuit.try_acquire(100).unwrap();
+        let trial = circuit.record(trial, GOOD, 100).unwrap();
+        circuit.record_late_failure(calls[2], 100);
+        assert!(circuit.try_acquire(100).is_some(), "a call of before");
+        circuit.record_late_failure(trial, 100);
+        assert!(circuit.try_acquire(100).is_none());
     }
 }
 
