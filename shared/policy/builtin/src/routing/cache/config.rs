@@ -49,7 +49,7 @@ pub struct CacheConfig {
 pub enum CacheScope {
     /// All clients of the API.
     Api,
-    /// All clients of the API that use the same application.
+    /// The clients that use the same application, and that plans and steps have identified as the same caller.
     #[default]
     Application,
 }

@@ -1,19 +1,21 @@
 //! Serves a request from the cache, or stores the upstream response.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::FutureExt as _;
 use http::header::CONTENT_LENGTH;
 use http::{HeaderMap, StatusCode};
 use tidegate_expression::Condition;
 use tidegate_policy::{
-    BoxFuture, Cache as CacheResource, CostEstimate, Exchange, Failure, Interceptor, Invocation,
-    Services,
+    BodyReceiver, BoxFuture, Cache as CacheResource, CostEstimate, Exchange, Failure, Interceptor,
+    Invocation, Services,
 };
 
 use super::freshness::{Freshness, freshness};
+use super::key::Key;
+use super::protocols::{asks_for_stream, reports_error};
 use super::stored;
 use super::variant::variant;
 use crate::support::variables::Variable;
@@ -34,9 +36,7 @@ pub(super) struct CacheRules {
 #[derive(Debug)]
 pub(super) struct Lookup {
     pub(super) cache: Arc<dyn CacheResource>,
-    pub(super) key: String,
-    /// Whether each user of `oidc-login` has entries of their own.
-    pub(super) is_per_user: bool,
+    pub(super) key: Key,
     pub(super) is_refresh: bool,
     pub(super) rules: Arc<CacheRules>,
 }
@@ -49,7 +49,13 @@ impl Interceptor for Lookup {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
-            if !self.is_refresh && self.serve_cached(exchange, services).await {
+            if asks_for_stream(exchange, services).await {
+                return inner.call(exchange).await;
+            }
+            let key = self
+                .key
+                .complete(exchange, inner.split_group(exchange).as_deref());
+            if !self.is_refresh && self.serve_cached(&key, exchange, services).await {
                 return Ok(());
             }
             // Headers set by request steps are not the endpoint's and must not be cached.
@@ -66,23 +72,9 @@ impl Interceptor for Lookup {
 }
 
 impl Lookup {
-    /// Adds the user, whom a later step may have logged in. That step removes the cookie, so `Vary` cannot tell users apart.
-    fn key(&self, exchange: &Exchange) -> Cow<'_, str> {
-        let attributes = &exchange.attributes;
-        let is_personal = self.is_per_user && attributes.get_platform("oidc.claims").is_some();
-        match is_personal
-            .then(|| attributes.get_platform("user")?.to_text())
-            .flatten()
-        {
-            // A request target has no space.
-            Some(user) => Cow::Owned(format!("{} {user}", self.key)),
-            None => Cow::Borrowed(&self.key),
-        }
-    }
-
     /// Serves a cached response. Returns whether there was one.
-    async fn serve_cached(&self, exchange: &mut Exchange, services: &Services) -> bool {
-        let found = match self.cache.get(&self.key(exchange), services).await {
+    async fn serve_cached(&self, key: &str, exchange: &mut Exchange, services: &Services) -> bool {
+        let found = match self.cache.get(key, services).await {
             Ok(found) => found,
             Err(error) => {
                 tracing::debug!(%error, "cache lookup failed");
@@ -114,12 +106,69 @@ impl Lookup {
         services: &Services,
         inner: &mut dyn Invocation,
     ) -> Result<(), Box<Failure>> {
-        let rules = &self.rules;
-        let Some(time_to_live) = rules.time_to_live(exchange) else {
+        let Some(time_to_live) = self.rules.time_to_live(exchange) else {
             return Ok(());
         };
-        inner.read_response(exchange).await?;
-        if let Some(condition) = &rules.condition {
+        let entry = Entry {
+            cache: Arc::clone(&self.cache),
+            // After a failover, another group has responded than the one that was looked up.
+            key: self
+                .key
+                .complete(exchange, inner.split_group(exchange).as_deref()),
+            time_to_live,
+            rules: Arc::clone(&self.rules),
+        };
+        let response = &exchange.response;
+        // A body of unknown length may be too long to hold, or never end.
+        let is_bounded =
+            response.content.bytes().is_some() || response.headers.find(&CONTENT_LENGTH).is_some();
+        if is_bounded {
+            inner.read_response(exchange).await?;
+        }
+        // A condition may select an error status, but cannot see a failure behind a successful one.
+        if exchange.response.status.is_success() && inner.has_failed(exchange, None) == Some(true) {
+            return Ok(());
+        }
+        if is_bounded {
+            entry.put(exchange, services).await;
+        } else {
+            inner.copy_response(
+                stored::BODY_BYTES_MAX,
+                entry.put_later(exchange.clone(), services.clone()),
+            );
+        }
+        Ok(())
+    }
+}
+
+/// Where a response with a cacheable head is stored.
+struct Entry {
+    cache: Arc<dyn CacheResource>,
+    key: String,
+    time_to_live: Duration,
+    rules: Arc<CacheRules>,
+}
+
+impl Entry {
+    /// Stores the response when its body has passed.
+    fn put_later(self, mut exchange: Exchange, services: Services) -> BodyReceiver {
+        Box::new(move |body| {
+            exchange.response.content.set(body);
+            let spawner = services.clone();
+            let mut storing = Box::pin(async move { self.put(&mut exchange, &services).await });
+            // A cache in memory does not wait, and so has the entry before the client can ask again.
+            if storing.as_mut().now_or_never().is_none() && spawner.spawn(storing).is_err() {
+                tracing::debug!("too many background tasks to store the response in the cache");
+            }
+        })
+    }
+
+    /// Stores the exchange's response, unless its body forbids that.
+    async fn put(&self, exchange: &mut Exchange, services: &Services) {
+        if reports_error(exchange, services).await {
+            return;
+        }
+        if let Some(condition) = &self.rules.condition {
             let length = exchange.response.content.bytes().map_or(0, Bytes::len);
             let effort = exchange
                 .effort(condition.needs())
@@ -130,7 +179,7 @@ impl Lookup {
                 });
             // An overloaded edge does not cache the response.
             if !evaluating.await.unwrap_or(false) {
-                return Ok(());
+                return;
             }
         }
         let response = &exchange.response;
@@ -138,14 +187,14 @@ impl Lookup {
         let value = variant(&response.headers, &exchange.request.headers)
             .and_then(|variant| stored::encode(response.status, &response.headers, &variant, body));
         let Some(value) = value else {
-            return Ok(());
+            return;
         };
-        let key = self.key(exchange);
-        let storing = self.cache.put(&key, value, Some(time_to_live), services);
+        let storing = self
+            .cache
+            .put(&self.key, value, Some(self.time_to_live), services);
         if let Err(error) = storing.await {
             tracing::debug!(%error, "cannot store the response in the cache");
         }
-        Ok(())
     }
 }
 
@@ -155,6 +204,7 @@ impl CacheRules {
         let response = &exchange.response;
         if self.condition.is_none() && !response.status.is_success()
             || response.status.is_informational()
+            || response.is_stream()
             || UNCACHEABLE_STATUSES.contains(&response.status)
             || is_too_long(&response.headers)
         {

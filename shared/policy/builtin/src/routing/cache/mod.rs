@@ -3,8 +3,10 @@
 mod action;
 mod config;
 mod freshness;
+mod key;
 mod lookup;
 mod policy;
+mod protocols;
 mod stored;
 #[cfg(test)]
 mod tests;

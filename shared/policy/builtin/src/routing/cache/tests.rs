@@ -7,7 +7,7 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use proptest::prelude::*;
 use serde_json::{Value, json};
-use tidegate_policy::{Exchange, Phase, SubscriptionInfo};
+use tidegate_policy::{AiCall, Exchange, McpCall, Phase, Principal, SubscriptionInfo};
 
 use super::freshness::{Freshness, freshness};
 use super::stored::{self, BODY_BYTES_MAX};
@@ -60,14 +60,102 @@ fn readme_example_serves_second_request_from_cache() {
 }
 
 #[test]
-fn users_who_have_logged_in_do_not_share_responses() {
+fn callers_share_responses_only_in_the_scope_api() {
+    let claims = |issuer: &str, id: &str| {
+        Principal::Claims(Arc::new(
+            [("sub", "ada"), ("iss", issuer), ("jti", id)]
+                .into_iter()
+                .collect(),
+        ))
+    };
     let cache = Arc::<FakeCache>::default();
-    for (user, calls) in [("ada", 1), ("bob", 1), ("ada", 0)] {
+    let calls = |scope: &str, principals: &[Principal]| {
         let mut exchange = with_cache(&cache);
-        for attribute in ["oidc.claims", "user"] {
-            exchange.attributes.set_platform(attribute, user);
+        for principal in principals {
+            exchange.identify(principal.clone());
         }
-        assert_eq!(pass(&simple(), &mut exchange, OK), calls, "{user}");
+        pass(
+            &json!({"cacheName": "responses", "scope": scope}),
+            &mut exchange,
+            OK,
+        )
+    };
+    assert_eq!(calls("API", &[]), 1);
+    for caller in [
+        vec![Principal::User("ada".into())],
+        vec![Principal::KeyId("ada".into())],
+        vec![Principal::Token("secret".into())],
+        vec![
+            Principal::Certificate("a".into()),
+            Principal::User("ada".into()),
+        ],
+        vec![
+            Principal::Certificate("b".into()),
+            Principal::User("ada".into()),
+        ],
+        vec![claims("a", "1")],
+        vec![claims("b", "1")],
+    ] {
+        assert_eq!(
+            ["APPLICATION", "APPLICATION", "API"].map(|scope| calls(scope, &caller)),
+            [1, 0, 0],
+            "{caller:?}"
+        );
+    }
+    assert_eq!(calls("APPLICATION", &[claims("a", "2")]), 0);
+    assert!(
+        !cache
+            .entries
+            .lock()
+            .unwrap()
+            .keys()
+            .any(|key| key.contains("secret"))
+    );
+}
+
+#[test]
+fn the_user_and_the_route_that_steps_assign_are_in_the_key() {
+    let cache = Arc::<FakeCache>::default();
+    for attribute in ["user", "request.endpoint"] {
+        for (value, calls) in [("a", 1), ("b", 1), ("a", 0)] {
+            let mut exchange = with_cache(&cache);
+            exchange.attributes.set_platform(attribute, value);
+            assert_eq!(pass(&simple(), &mut exchange, OK), calls, "{attribute}");
+        }
+    }
+}
+
+#[test]
+fn a_prompt_gets_only_its_own_successful_response() {
+    let (llm, mcp) = (AiCall::Llm(Vec::new()), AiCall::Mcp(McpCall::default()));
+    let failed = FakeReply::Response(200, &[], r#"{"error":{}}"#);
+    let by_input = "{#request.jsonContent.input}";
+    for (call, key, reply, expected) in [
+        (&llm, by_input, OK, [1, 1, 0, 1]),
+        (&llm, by_input, failed, [1; 4]),
+        (&llm, "", OK, [1; 4]),
+        (&mcp, "", OK, [1; 4]),
+        (&mcp, by_input, OK, [1; 4]),
+    ] {
+        let cache = Arc::<FakeCache>::default();
+        let configuration = json!({"cacheName": "responses", "methods": ["POST"], "key": key});
+        let calls = [("a", false), ("b", false), ("a", false), ("a", true)].map(|(end, stream)| {
+            let mut exchange = with_cache(&cache);
+            exchange.ai = Some(Box::new(call.clone()));
+            exchange.request.method = Method::POST;
+            let body = json!({"input": "x".repeat(20_000) + end, "stream": stream});
+            exchange.request.content.set(body.to_string().into());
+            pass(&configuration, &mut exchange, reply.clone())
+        });
+        assert_eq!(calls, expected, "{call:?} {key} {reply:?}");
+        assert!(
+            cache
+                .entries
+                .lock()
+                .unwrap()
+                .keys()
+                .all(|key| key.len() < 100)
+        );
     }
 }
 

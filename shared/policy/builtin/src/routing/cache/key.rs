@@ -1,0 +1,142 @@
+//! The key of a cached response.
+
+use std::fmt::Write as _;
+
+use aws_lc_rs::digest::{SHA256, digest};
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use http::{HeaderName, header::ACCEPT};
+use tidegate_expression::Value;
+use tidegate_policy::{Exchange, ExchangeRequest, Principal};
+
+use super::config::CacheScope;
+
+const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
+
+/// A longer key is replaced by its digest.
+const PLAIN_BYTES_MAX: usize = 1024;
+
+/// Claims that differ between the tokens of one caller.
+const PER_TOKEN_CLAIMS: [&str; 4] = ["exp", "iat", "jti", "nbf"];
+
+/// What a key takes from the request when the step runs.
+#[derive(Debug)]
+pub(super) struct Key {
+    request: String,
+    scope: CacheScope,
+}
+
+impl Key {
+    /// `custom` is the value of the option `key`.
+    pub(super) fn new(request: &ExchangeRequest, custom: &str, scope: CacheScope) -> Self {
+        let hosts = hosts(request);
+        // The client controls the hosts, path and query, and possibly the custom key. Length prefixes keep them unambiguous.
+        let mut text = format!(
+            "{}_{custom}_{}_{hosts}_{}_{}",
+            custom.len(),
+            hosts.len(),
+            request.method,
+            request.path.raw()
+        );
+        if let Some(query) = request.query.to_text() {
+            // Writing to text cannot fail.
+            let _ = write!(text, "?{query}");
+        }
+        if text.len() > PLAIN_BYTES_MAX {
+            text = hashed(text.as_bytes());
+        }
+        Self {
+            request: text,
+            scope,
+        }
+    }
+
+    /// Adds the caller and the destination, which plans and steps after this one may have decided.
+    pub(super) fn complete(&self, exchange: &Exchange, group: Option<&str>) -> String {
+        let (mut application, mut parts) = ("", Parts::default());
+        if self.scope == CacheScope::Application {
+            application = exchange
+                .subscription
+                .as_ref()
+                .map_or("", |subscription| subscription.application.as_str());
+            exchange
+                .caller()
+                .for_each(|principal| parts.add_principal(&principal));
+        }
+        if let Some(group) = group {
+            parts.add("group", group.as_bytes());
+        }
+        if let Some(route) = exchange
+            .attributes
+            .get_platform("request.endpoint")
+            .and_then(Value::to_text)
+        {
+            parts.add("route", route.as_bytes());
+        }
+        // One URL may serve both a document and its events.
+        let accepted = exchange.request.headers.find_text(&ACCEPT);
+        if accepted.is_some_and(|types| types.contains("text/event-stream")) {
+            parts.add("events", &[]);
+        }
+        // Environments may share a Redis server and API IDs. `DEFAULT` keeps the released keys.
+        let (environment, separator) = match exchange.api.environment.as_str() {
+            "DEFAULT" => ("", ""),
+            other => (other, "/"),
+        };
+        // The digest precedes all that the client controls, which never starts with `#`.
+        let parts = match parts.0.as_slice() {
+            [] => String::new(),
+            parts => format!("#{}_", hashed(parts)),
+        };
+        format!(
+            "{environment}{separator}{}_{application}_{parts}{}",
+            exchange.api.id, self.request
+        )
+    }
+}
+
+/// Parts of a key that are stored only as a digest, because they may be secrets.
+#[derive(Default)]
+struct Parts(Vec<u8>);
+
+impl Parts {
+    fn add(&mut self, kind: &str, value: &[u8]) {
+        for part in [kind.as_bytes(), value] {
+            self.0.extend((part.len() as u64).to_be_bytes());
+            self.0.extend_from_slice(part);
+        }
+    }
+
+    fn add_principal(&mut self, principal: &Principal) {
+        match principal {
+            Principal::User(name) => self.add("user", name.as_bytes()),
+            Principal::Token(token) => self.add("token", token.as_bytes()),
+            Principal::KeyId(id) => self.add("key", id.as_bytes()),
+            Principal::Certificate(der) => self.add("certificate", der),
+            Principal::External(decision) => self.add("external", decision),
+            // A subject is unique only within its issuer or tenant, and what it sees may depend on its scopes.
+            Principal::Claims(claims) => {
+                for (name, value) in claims.iter() {
+                    if !PER_TOKEN_CLAIMS.contains(&name.as_str()) {
+                        self.add("claim", name.as_bytes());
+                        self.add("value", value.to_text().unwrap_or_default().as_bytes());
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn hashed(bytes: &[u8]) -> String {
+    URL_SAFE_NO_PAD.encode(digest(&SHA256, bytes))
+}
+
+/// Returns the request's hosts. Many endpoints put them into links, which must not reach other
+/// clients.
+fn hosts(request: &ExchangeRequest) -> String {
+    let mut hosts = request.host().to_owned();
+    for host in request.headers.find_all(&FORWARDED_HOST) {
+        hosts.push(',');
+        hosts.push_str(&String::from_utf8_lossy(host));
+    }
+    hosts
+}
