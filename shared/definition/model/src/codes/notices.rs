@@ -40,7 +40,7 @@ codes! {
             => "Publish a Markdown page of the API, and name it in `generalConditions`.",
         NotEnforced = "not-enforced": "A setting is meant to protect the API, and edges do not enforce it."
             => "Protect the API in another way, and remove the setting.",
-        NotInherited = "not-inherited": "No endpoint inherits the `sharedConfiguration` of its group."
+        NotInherited = "not-inherited": "An endpoint does not inherit the `sharedConfiguration` of its group."
             => "Set `inheritConfiguration: true` on the endpoints.",
         OperatorTemplate = "operator-template": "A value contains a template of Gravitee's Kubernetes operator."
             => "Replace the template with its value, or with a secret.",
@@ -101,7 +101,7 @@ codes! {
             => "Make the change in the tool that manages the resource.",
         MemberNotCopied = "member-not-copied": "A member of an API was not added to its copy."
             => "Ask an administrator to add the member.",
-        MoreNotices = "more-notices": "The response has no room for further warnings."
+        MoreNotices = "more-notices": "There may be further warnings, because a response or a check has reached its limit."
             => "Run `tidegate lint` on the files.",
         NoApiKey = "no-api-key": "A subscription to a key plan has no key."
             => "Create a key with `tidegate key renew`.",

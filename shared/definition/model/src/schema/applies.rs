@@ -50,7 +50,7 @@ impl Applies<'_> {
             return None;
         }
         let message = match self {
-            Self::Never | Self::NotEnforced(_) => self.predicate(),
+            Self::Never | Self::NotEnforced(_) | Self::If(_) => self.predicate(),
             _ => format!("has no effect, because it {}", self.predicate()),
         };
         let notice = |code| Notice::new(code, path, message);

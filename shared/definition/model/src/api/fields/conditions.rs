@@ -65,13 +65,6 @@ pub(super) const CAN_BE_CHOSEN: Applies<'_> = If(&Condition {
     },
 });
 
-pub(super) const KNOWN_SELECTOR: Applies<'_> = If(&Condition {
-    code: NoticeCode::NoEffect,
-    text: "with a known type, without which the flow never runs",
-    remedy: "Use `http`, `channel`, `condition` or `mcp`.",
-    holds: |at| is_one_of(at.value, &["http", "channel", "condition", "mcp"]),
-});
-
 pub(super) const BELOW_LISTENER: Applies<'_> = If(&Condition {
     code: NoticeCode::SelectorPath,
     text: "to what follows the listener's path",

@@ -28,9 +28,12 @@ pub(super) const INHERITED: Applies<'_> = If(&Condition {
     remedy: NoticeCode::NotInherited.remedy(),
     holds: |at| {
         let endpoints = || items(at.sibling("endpoints"));
-        has_discovery(at)
-            || endpoints().any(inherits)
-            || endpoints().all(|one| replaces(&one["sharedConfigurationOverride"], at.value))
+        let is_used = has_discovery(at) || endpoints().any(inherits);
+        endpoints().all(|one| {
+            let own = &one["sharedConfigurationOverride"];
+            let has_chosen = !one["inheritConfiguration"].is_null() || !is_blank(own);
+            (is_used && has_chosen) || replaces(own, at.value)
+        })
     },
 });
 
@@ -130,7 +133,7 @@ fn replaces(own: &Value, shared: &Value) -> bool {
         Value::Object(fields) => fields
             .iter()
             .all(|(name, value)| replaces(&own[name], value)),
-        _ => !own.is_null() || is_blank(shared),
+        _ => !is_blank(own) || is_blank(shared),
     }
 }
 

@@ -1,8 +1,6 @@
 //! Flows, their selectors and their steps.
 
-use super::conditions::{
-    BELOW_LISTENER, CAN_BE_CHOSEN, IN_ORGANIZATION, KNOWN_SELECTOR, ON_MESSAGES, OVER_HTTP,
-};
+use super::conditions::{BELOW_LISTENER, CAN_BE_CHOSEN, IN_ORGANIZATION, ON_MESSAGES, OVER_HTTP};
 use crate::{
     api::PathOperator,
     schema::{
@@ -43,7 +41,7 @@ object! {
 
     selector {
         /// What the selector compares.
-        r#type: Words(&["http", "channel", "condition", "mcp"]).required().applies(&[KNOWN_SELECTOR]),
+        r#type: Words(&["http", "channel", "condition", "mcp"]).required(),
         /// The path. It can have parameters, as in `/orders/:id`.
         path: Text.or("/").applies(&[With("type", &["http"]), BELOW_LISTENER]),
         /// How the path is compared. `STARTS_WITH` compares text, not segments.
