@@ -1,0 +1,1 @@
+volatile: {signature: '(created|expires)=[\d.]+|signature="[\w+/=]+"'}

@@ -1,0 +1,1 @@
+effect: "{#context.attributes['jwt.generated'].length()}"

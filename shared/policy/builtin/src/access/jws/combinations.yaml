@@ -1,0 +1,3 @@
+neverForwards: The edge has no signer's key.
+bad:
+  - {reason: Unauthorized}

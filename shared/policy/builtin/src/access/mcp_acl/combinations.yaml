@@ -1,0 +1,2 @@
+bad:
+  - {tool: drop_order, reason: MCP_ACCESS_DENIED}

@@ -1,0 +1,3 @@
+neverForwards: A session needs a login at a provider.
+bad:
+  - {reason: OIDC_LOGIN_REQUIRED}

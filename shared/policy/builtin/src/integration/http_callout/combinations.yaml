@@ -1,0 +1,3 @@
+service:
+  /acme: {name: ann}
+effect: "{#context.attributes['user']}"

@@ -1,0 +1,4 @@
+good:
+  headers: {eventType: order.created}
+bad:
+  - {headers: {eventType: order.paid}, reason: Drop}

@@ -1,0 +1,3 @@
+good: {kafka: {topic: payments.eu}}
+bad:
+  - {kafka: {acks: 1}, reason: acks}

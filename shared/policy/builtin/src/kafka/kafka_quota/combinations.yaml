@@ -1,0 +1,4 @@
+# Connections and requests have no unit.
+configuration: {limit: {unit: null}}
+bad:
+  - {kafka: {perSecond: 11}, reason: over the limit}

@@ -1,0 +1,3 @@
+good: {body: {id: 1}}
+bad:
+  - {body: {id: null}, reason: Err}

@@ -1,0 +1,3 @@
+good: {kafka: {topic: support.orders}}
+bad:
+  - {kafka: {topic: sales.orders}, reason: hidden}

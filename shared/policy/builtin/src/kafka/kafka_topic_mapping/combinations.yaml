@@ -1,0 +1,1 @@
+good: {kafka: {topic: support.orders.v2}}

@@ -1,0 +1,1 @@
+good: {body: {customer: {id: c-1}}}

@@ -1,0 +1,2 @@
+bad:
+  - {times: 2, reason: QUOTA_TOO_MANY_REQUESTS}

@@ -1,0 +1,1 @@
+volatile: {time: '\d{4}-\d\d-\d\dT[\d:.]+Z'}

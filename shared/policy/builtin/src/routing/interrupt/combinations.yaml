@@ -1,0 +1,3 @@
+neverForwards: It fails every request.
+bad:
+  - {reason: TENANT_CLOSED}

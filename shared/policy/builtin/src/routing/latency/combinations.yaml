@@ -1,0 +1,1 @@
+configuration: {timeUnit: MILLISECONDS}

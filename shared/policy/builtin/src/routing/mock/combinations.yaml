@@ -1,0 +1,1 @@
+neverForwards: It replaces the endpoint.

@@ -1,0 +1,1 @@
+configuration: {timeout: 30000}

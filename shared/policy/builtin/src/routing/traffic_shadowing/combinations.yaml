@@ -1,0 +1,1 @@
+configuration: {target: "http://service"}

@@ -1,0 +1,3 @@
+good:
+  headers: {Content-Type: application/octet-stream}
+  body: "\x02a@@@@@@@@"

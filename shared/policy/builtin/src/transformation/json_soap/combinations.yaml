@@ -1,0 +1,1 @@
+good: {method: GET, path: /Shop/getItems}

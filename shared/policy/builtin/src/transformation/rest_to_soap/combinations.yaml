@@ -1,0 +1,1 @@
+good: {body: {id: 7}}

@@ -1,0 +1,2 @@
+bad:
+  - {body: {name: 7}, reason: _PAYLOAD}

@@ -1,0 +1,2 @@
+bad:
+  - {body: {name: drop table orders}, reason: REGEX_THREAT_BODY_DETECTED}
