@@ -135,11 +135,11 @@ fn unusual_values_are_read_as_the_nearest_value() {
             "[1e999, -Infinity, NaN, -1.5e-3, true]",
             json!([1e308, -1e308, null, -1.5e-3, true]),
         ),
-        ("\u{feff}\u{c}[1] [2]", json!([1])),
+        ("\u{feff}\u{c}[1] end", json!([1])),
     ] {
         assert_eq!(tolerant(text.as_bytes()), Some(expected), "{text}");
     }
-    for invalid in ["", "1 apple", "[INFO] up", "{", "[\"\\", "<a/>"] {
+    for invalid in ["", "1 apple", "{}\n{}", "[INFO] up", "{", "[\"\\", "<a/>"] {
         assert_eq!(tolerant(invalid.as_bytes()), None, "{invalid}");
     }
 }

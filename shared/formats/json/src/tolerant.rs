@@ -56,7 +56,7 @@ fn decode_wide(bytes: &[u8]) -> Option<String> {
 }
 
 /// Replaces lone surrogates by U+FFFD, infinite numbers by ±1e308, and `NaN` and containers below `depth_max` levels by
-/// null. Drops what follows the outermost container.
+/// null. Drops what follows the outermost container, unless that has another.
 pub(crate) fn repaired(text: &str, depth_max: usize) -> Vec<u8> {
     let (mut rest, mut output) = (text.as_bytes(), Vec::with_capacity(text.len()));
     let (mut depth, mut too_deep_from) = (0, 0);
@@ -77,7 +77,13 @@ pub(crate) fn repaired(text: &str, depth_max: usize) -> Vec<u8> {
                 }
                 depth += 1;
             }
-            b'}' | b']' if depth <= 1 => break,
+            b'}' | b']' if depth <= 1 => {
+                // A sequence stays invalid: a condition that allows its first value would let the others pass.
+                if rest.contains(&b'{') || rest.contains(&b'[') {
+                    output.extend_from_slice(rest);
+                }
+                break;
+            }
             b'}' | b']' => {
                 depth -= 1;
                 if depth == depth_max {
