@@ -48,19 +48,39 @@ fn a_grpc_failure_or_an_aborted_body_opens_the_circuit() {
     assert_eq!(statuses, [503, 503, 503, 200]);
 }
 
-#[test]
-fn a_slow_call_counts_although_its_client_has_left() {
+/// Returns the status of the request after one whose client has left. The endpoint is down by then.
+fn status_after_abandoned(request: &[u8]) -> u16 {
     let upstream = ManualUpstream::bind();
     let edge = with_breaker(&upstream.url(), 0);
     let mut client = connect(edge.address);
-    client.write_all(REQUEST).unwrap();
+    client.write_all(request).unwrap();
     let (mut call, _) = upstream.accept();
     socket2::SockRef::from(&client)
         .set_linger(Some(std::time::Duration::ZERO))
         .unwrap();
     drop(client);
     // The edge ends the call.
-    let _ = call.read(&mut [0]);
+    let _ = call.read_to_end(&mut Vec::new());
     drop(upstream);
-    assert_eq!(get(edge.address, "/", &[]).status, 503);
+    get(edge.address, "/", &[]).status
+}
+
+#[test]
+fn an_abandoned_call_is_slow_unless_its_upload_has_stalled() {
+    for (request, opens) in [
+        (REQUEST, true),
+        (
+            &b"POST / HTTP/1.1\r\nhost: a\r\ntransfer-encoding: chunked\r\n\r\n1\r\na\r\n0\r\n\r\n"
+                [..],
+            true,
+        ),
+        (
+            &b"POST / HTTP/1.1\r\nhost: a\r\ntransfer-encoding: chunked\r\n\r\n1\r\na\r\n"[..],
+            false,
+        ),
+    ] {
+        // The edge closes the call before it records it, so another worker may still admit the next request.
+        let has_opened = (0..8).any(|_| status_after_abandoned(request) == 503);
+        assert_eq!(has_opened, opens, "{}", request.escape_ascii());
+    }
 }

@@ -10,9 +10,18 @@ use crate::{exchange::Exchange, future::BoxFuture, outcome::Failure, services::S
 /// Wraps the invoker, and may respond instead of it, retry it or observe it.
 ///
 /// A request step adds one to [`Exchange::interceptors`]; the last one added is the outermost. The
-/// request's headers and content stay in the exchange after a call, so that it can be retried. An
-/// interceptor that retries calls [`Invocation::keep_request`] first.
+/// request's headers and content stay in the exchange after a call, so that it can be retried.
 pub trait Interceptor: Send + Sync + fmt::Debug {
+    /// Whether it may call more than once. The request body is then buffered, or recorded as it passes if it is a stream.
+    fn repeats_request(&self) -> bool {
+        false
+    }
+
+    /// Whether it needs [`Invocation::request_stream`] for any body that is not buffered, to tell a slow client from a slow endpoint.
+    fn times_endpoint(&self) -> bool {
+        false
+    }
+
     /// Leaves a response in the exchange.
     fn around<'a>(
         &'a self,
@@ -34,13 +43,7 @@ pub trait Invocation {
         exchange: &'a mut Exchange,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>>;
 
-    /// Makes the request repeatable. Its body is buffered, unless it is a stream, which is recorded as it passes.
-    fn keep_request<'a>(
-        &'a mut self,
-        exchange: &'a mut Exchange,
-    ) -> BoxFuture<'a, Result<(), Box<Failure>>>;
-
-    /// Returns the stream that [`Invocation::keep_request`] records.
+    /// Returns the request's body, if that is recorded as it streams.
     fn request_stream(&self) -> Option<Rc<dyn RequestStream>>;
 
     /// Reads the response's body into `exchange.response.content`, if it is not there yet.

@@ -1,14 +1,14 @@
 //! Compiles and runs the `policy-circuit-breaker` policy.
 
-use std::{borrow::Cow, sync::Arc, time::Duration};
+use std::{borrow::Cow, rc::Rc, sync::Arc, time::Duration};
 
-use http::StatusCode;
+use http::{StatusCode, header::CONTENT_LENGTH};
 use parking_lot::Mutex;
 use tidegate_expression::{Requirements, Template, Text, TimeAndRandom};
 use tidegate_policy::{
     ApiTypes, BodyUse, BoxFuture, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    Declaration, Exchange, Failure, Interceptor, Invocation, Phase, PolicyKind, Protection,
-    Services,
+    Declaration, Exchange, ExchangeRequest, Failure, Interceptor, Invocation, Phase, PolicyKind,
+    Protection, RequestStream, Services,
 };
 
 use super::{
@@ -111,6 +111,10 @@ struct Breaker {
 }
 
 impl Interceptor for Breaker {
+    fn times_endpoint(&self) -> bool {
+        true
+    }
+
     fn around<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -128,6 +132,8 @@ impl Interceptor for Breaker {
                 breaker: self,
                 permit: Some(permit),
                 clock: &*services.time_and_random,
+                upload: inner.request_stream(),
+                has_whole_request: is_whole(&exchange.request),
                 started,
             };
             let result = inner.call(exchange).await;
@@ -182,11 +188,22 @@ impl Breaker {
     }
 }
 
+/// Returns whether the request has no body, or a buffered one.
+fn is_whole(request: &ExchangeRequest) -> bool {
+    let has_length = request
+        .headers
+        .find_text(&CONTENT_LENGTH)
+        .is_some_and(|length| length != "0");
+    request.content.bytes().is_some() || !(request.has_unsized_body || has_length)
+}
+
 /// Returns the permit even if the call is dropped.
 struct PermitGuard<'b> {
     breaker: &'b Breaker,
     permit: Option<Permit>,
     clock: &'b dyn TimeAndRandom,
+    upload: Option<Rc<dyn RequestStream>>,
+    has_whole_request: bool,
     started: u64,
 }
 
@@ -217,8 +234,12 @@ impl PermitGuard<'_> {
 impl Drop for PermitGuard<'_> {
     fn drop(&mut self) {
         if self.permit.is_some() {
-            // The clients of an endpoint that hangs may all leave before it times out.
-            self.finish(self.is_slow(self.clock.nanos()).then_some(false));
+            // The clients of an endpoint that hangs may all leave before it times out. A stalled upload is not its fault.
+            let has_hung = match &self.upload {
+                Some(upload) => upload.endpoint_wait() > self.breaker.slow_threshold,
+                None => self.has_whole_request && self.is_slow(self.clock.nanos()),
+            };
+            self.finish(has_hung.then_some(false));
         }
     }
 }
