@@ -84,6 +84,9 @@ impl Groups<'_> {
             let Some(reference) = step.shared_policy_group() else {
                 continue;
             };
+            if references.contains_key(reference) {
+                continue;
+            }
             let expected = match self.find(api, reference)? {
                 Some(ResolvedGroup {
                     id,

@@ -1,11 +1,14 @@
 //! The rules for one step, which read its policy's declaration.
 
-use std::{collections::HashMap, ptr};
+use std::{
+    collections::{HashMap, HashSet},
+    ptr,
+};
 
 use tidegate_expression::UnguardedValues;
 use tidegate_model::{
     Notice, NoticeCode,
-    api::{Api, ApiKind, Flow, Selector},
+    api::{Api, ApiKind, Flow, Selector, Step},
     asset::SharedPolicyGroup,
 };
 use tidegate_policy::{ApiTypes, CallerUse, Phase, Placement, Protection};
@@ -21,6 +24,10 @@ use crate::{
 /// The longest condition that a remedy repeats.
 const QUOTED_BYTES_MAX: usize = 200;
 
+/// Limits the work on the steps of groups, which grows with references times steps. The unit is a byte of configuration.
+const WORK_MAX: usize = 64 << 20;
+const WORK_PER_STEP: usize = 2048;
+
 /// The rules for the steps of one document, which must be checked in their order.
 pub(super) struct Rules<'a> {
     api: Option<ApiKind>,
@@ -28,6 +35,7 @@ pub(super) struct Rules<'a> {
     flows_by_policy: HashMap<&'a str, Vec<&'a Flow>>,
     /// Whether an earlier step may have authenticated a user.
     has_user: bool,
+    work: usize,
 }
 
 /// What is wrong with one step.
@@ -47,6 +55,7 @@ impl<'a> Rules<'a> {
         groups: &'a dyn PolicyGroups,
     ) -> Self {
         let mut flows_by_policy: HashMap<&str, Vec<&Flow>> = HashMap::new();
+        let mut seen = HashSet::new();
         for placed in steps {
             let Some((flow, _)) = placed.flow else {
                 continue;
@@ -54,6 +63,7 @@ impl<'a> Rules<'a> {
             let group = placed
                 .step
                 .shared_policy_group()
+                .filter(|name| seen.insert((ptr::from_ref(flow), *name)))
                 .and_then(|name| groups.find(name));
             let of_group = group.into_iter().flat_map(|group| enabled(&group.steps));
             for step in of_group.map(|(_, step)| step).chain([placed.step]) {
@@ -68,7 +78,24 @@ impl<'a> Rules<'a> {
             has_mcp: api.is_some_and(|api| api.mcp().is_some()),
             flows_by_policy,
             has_user: false,
+            work: 0,
         }
+    }
+
+    /// Counts the work on a step of a group.
+    pub(super) fn charge(&mut self, step: &Step) {
+        let conditions = step.condition.iter().chain(&step.message_condition);
+        self.work += WORK_PER_STEP
+            + step.configuration.to_string().len()
+            + conditions.map(String::len).sum::<usize>()
+            + self
+                .flows_by_policy
+                .get(step.policy.as_str())
+                .map_or(0, Vec::len);
+    }
+
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.work > WORK_MAX
     }
 
     pub(super) fn check(&mut self, placed: &PlacedStep<'_>) -> StepFindings {

@@ -178,3 +178,11 @@ fn a_misspelt_mcp_method_blocks_the_deployment() {
         ["TOOLS_CALL"]
     );
 }
+
+#[test]
+fn a_check_that_reaches_its_limit_says_so() {
+    let references = vec![json!({"sharedPolicyGroupRef": {"name": "g"}}); 70];
+    let api = api("proxy", "default", &json!([{"request": references}]));
+    let large = step("mock", &json!({"content": "x".repeat(1 << 20)}));
+    assert_eq!(codes(&through_group(&api, &large)), "more-notices");
+}

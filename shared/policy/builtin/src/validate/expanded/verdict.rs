@@ -52,6 +52,15 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         .shared
         .notices
         .retain(|notice| !checked.own.notices.contains(notice));
+    if rules.is_exhausted() {
+        let message =
+            "the shared policy groups expand to so many steps that only the first were checked";
+        checked.shared.notices.insert(
+            0,
+            Notice::new(NoticeCode::MoreNotices, "flows", message)
+                .with_remedy("Name each group in fewer flows."),
+        );
+    }
     if let Some(organization) = shared.organization
         && api.runs_organization_flows()
     {
@@ -124,9 +133,13 @@ impl Verdict {
                 &expected,
             );
         }
+        if rules.is_exhausted() {
+            return;
+        }
         let (document, mut is_protective) =
             (format!("the shared policy group {:?}", group.name), false);
         for placed in steps::of_group(group, Some(reference)) {
+            rules.charge(placed.step);
             let found = rules.check(&placed);
             if let Some(expected) = found.unmet {
                 self.block(
