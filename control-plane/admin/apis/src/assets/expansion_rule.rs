@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use tidegate_check::{SharedFlows, Verdict, check_expanded};
-use tidegate_control_access::Target;
+use tidegate_control_access::{Membership, Target};
 use tidegate_control_admin_core::{AdminError, WriteRule, write_rules::PendingWrite};
 use tidegate_model::{
     Api, Asset, AssetKind, Kind, Notice, NoticeCode, Violation,
@@ -20,7 +20,7 @@ use super::{
     stored::parse_definition,
 };
 
-/// Rejects a group whose steps cannot work in an API that the caller may edit. Another team's API only causes a warning, so
+/// Rejects a group whose steps cannot work in an API of the caller's team. Another team's API only causes a warning, so
 /// that it cannot hold up the group.
 pub struct ExpandedApis;
 
@@ -43,6 +43,7 @@ impl WriteRule for ExpandedApis {
             let mut impact = Impact {
                 write,
                 environment: &op.environment,
+                id: &op.id,
                 general: tidegate_policies::validate_asset(&asset).1,
                 found: Verdict::default(),
             };
@@ -66,6 +67,7 @@ const FINDINGS_MAX: usize = 200;
 struct Impact<'a, 'w> {
     write: &'a PendingWrite<'w>,
     environment: &'a EnvironmentId,
+    id: &'a str,
     /// The warnings that hold for every API, which the asset's author has already seen.
     general: Vec<Notice>,
     found: Verdict,
@@ -86,9 +88,7 @@ impl Impact<'_, '_> {
             }
             let ids = Vec::from_iter(ids.iter().filter(|id| !replaced.contains(id.as_str())));
             let Some(first) = ids.first() else { continue };
-            let own = ids
-                .iter()
-                .find(|id| self.may(id, Action::Update).unwrap_or(false));
+            let own = ids.iter().find(|id| self.is_own(id).unwrap_or(false));
             if let Some(deployed) =
                 DeployedApi::read(state, self.environment, own.unwrap_or(first))?
             {
@@ -138,7 +138,7 @@ impl Impact<'_, '_> {
         if others > 0 {
             subject = format!("{subject} and {others} more");
         }
-        if self.may(api.id.as_str(), Action::Update)? {
+        if self.is_own(api.id.as_str())? {
             self.found
                 .undeployable
                 .extend(verdict.undeployable.drain(..).map(|found| {
@@ -149,9 +149,13 @@ impl Impact<'_, '_> {
                     )
                 }));
         }
-        // The warnings can quote the API's conditions.
+        // The other warnings reveal the API's conditions and paths.
         verdict.notices.retain(|notice| {
-            is_readable
+            (is_readable
+                || matches!(
+                    notice.code,
+                    NoticeCode::MissingResource | NoticeCode::MisplacedStep
+                ))
                 && !self
                     .general
                     .iter()
@@ -166,6 +170,24 @@ impl Impact<'_, '_> {
         self.found.undeployable.truncate(FINDINGS_MAX);
         self.found.notices.truncate(FINDINGS_MAX);
         Ok(())
+    }
+
+    /// An administrator may edit every API, so for one the API must have the group's owner.
+    fn is_own(&self, api: &str) -> Result<bool, AdminError> {
+        if !self
+            .write
+            .principal
+            .rights(&Target::in_environment(self.environment))?
+            .is_admin()
+        {
+            return self.may(api, Action::Update);
+        }
+        let owner = |target| {
+            Membership::primary_owner(self.write.state, &target)
+                .map(|found| found.map(|(owner, _)| owner.member))
+        };
+        let group = Target::SharedPolicyGroup(self.environment.clone(), self.id.to_owned());
+        Ok(owner(group)? == owner(Target::api(self.environment, &api.into()))?)
     }
 
     fn may(&self, api: &str, action: Action) -> Result<bool, AdminError> {

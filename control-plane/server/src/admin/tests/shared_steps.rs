@@ -99,3 +99,24 @@ fn the_organization_is_told_of_apis_that_lack_its_resource() {
         ["missing-resource"]
     );
 }
+
+#[test]
+fn an_administrator_is_blocked_only_by_an_api_of_the_groups_owner() {
+    let mut cluster = Cluster::new();
+    cluster.deploy(ADMIN, &[group("g", "guard", "a")]).unwrap();
+    cluster.deploy("bob", &[shop()]).unwrap();
+    assert_eq!(
+        codes(cluster.deploy(ADMIN, &[access_list()])),
+        ["misplaced-step"]
+    );
+    cluster
+        .deploy(
+            ADMIN,
+            &[
+                group("g", "guard", "a"),
+                running(api("own", "/own"), "guard"),
+            ],
+        )
+        .unwrap();
+    assert_rejected(cluster.deploy(ADMIN, &[access_list()]), "run by the API");
+}
