@@ -42,7 +42,7 @@ export const OBJECTS = {
     groups: {"kind":"list","description":"The groups that become members of the API."},
   },
   api_services: {
-    dynamicProperty: {"object":"service"},
+    dynamicProperty: {"object":"property_service"},
   },
   broker_login: {
     username: {"kind":"text","description":"The user name."},
@@ -109,6 +109,10 @@ export const OBJECTS = {
     endpoint: {"kind":"text","description":"The name of an endpoint or a group that has a producer."},
     on: {"kind":"list","options":["4xx","5xx","exception"],"description":"The failures after which a message goes there. By default all do."},
   },
+  discovery: {
+    type: {"kind":"choice","options":["consul-service-discovery","kubernetes-service-discovery","dns-service-discovery"],"required":true,"description":"Where the endpoints are found."},
+    enabled: {"kind":"flag","default":true,"description":"Whether the service runs."},
+  },
   dns: {
     name: {"kind":"text","required":true,"description":"The fully qualified name to look up."},
     type: {"kind":"choice","options":["A","AAAA","ADDRESSES","SRV"],"default":"A","description":"The records to look up. `ADDRESSES` is both `A` and `AAAA`."},
@@ -132,7 +136,7 @@ export const OBJECTS = {
   },
   ejection: {
     enabled: {"kind":"flag","default":true,"description":"Whether endpoints are ejected."},
-    consecutiveFailures: {"kind":"number","default":5,"description":"The number of consecutive calls with a 5xx status or without a response that ejects an endpoint."},
+    consecutiveFailures: {"kind":"number","default":5,"description":"The number of consecutive failed calls that ejects an endpoint."},
     duration: {"kind":"number","default":30000,"description":"Milliseconds of the first ejection. Each further one without a success between lasts that much longer, up to ten times as long."},
     maxPercent: {"kind":"number","default":50,"description":"The largest share of the group's endpoints that is ejected at once, rounded down."},
   },
@@ -146,8 +150,8 @@ export const OBJECTS = {
     services: {"object":"endpoint_services"},
   },
   endpoint_services: {
-    healthCheck: {"object":"service"},
-    discovery: {"object":"service"},
+    healthCheck: {"object":"health_check"},
+    discovery: {"object":"discovery"},
   },
   entrypoint: {
     type: {"kind":"choice","options":["http-proxy","tcp-proxy","native-kafka","http-get","http-post","sse","websocket","webhook","llm-proxy","mcp-proxy","mcp"],"required":true,"description":"The protocol. Those from `http-get` to `webhook` belong to message APIs, and `mcp` offers a proxy API as tools."},
@@ -177,7 +181,7 @@ export const OBJECTS = {
     id: {"kind":"text","description":"An ID of the flow."},
     name: {"kind":"text","description":"The name that traces and the console show."},
     enabled: {"kind":"flag","default":true,"description":"Whether the flow can run."},
-    tags: {"kind":"list","description":"In a flow of the organisation, sharding tags that select its edges. Elsewhere they have no effect."},
+    tags: {"kind":"list","description":"Sharding tags, which select the edges that run the flow."},
   },
   flow_execution: {
     mode: {"kind":"choice","options":["default","best-match"],"default":"default","description":"With `default` every matching flow runs, in order. With `best-match` only the one whose path fits best runs."},
@@ -192,6 +196,11 @@ export const OBJECTS = {
   header: {
     name: {"kind":"text","required":true,"description":"The name."},
     value: {"kind":"text","description":"The value."},
+  },
+  health_check: {
+    type: {"kind":"choice","options":["http-health-check","tcp-health-check"],"required":true,"description":"The protocol of the check, which must be that of the endpoints."},
+    enabled: {"kind":"flag","default":true,"description":"Whether the service runs."},
+    overrideConfiguration: {"kind":"flag","default":false,"description":"Whether the health check of an endpoint replaces that of its group."},
   },
   http: {
     version: {"kind":"choice","options":["HTTP_1_1","HTTP_2"],"default":"HTTP_1_1","description":"The protocol. HTTP/2 is negotiated by ALPN, and without TLS it is used by prior knowledge."},
@@ -209,7 +218,7 @@ export const OBJECTS = {
     http2ConnectionWindowSize: {"kind":"number","default":-1,"description":"The flow-control window of an HTTP/2 connection, in bytes. With -1 the edge chooses."},
     http2StreamWindowSize: {"kind":"number","default":-1,"description":"The flow-control window of an HTTP/2 stream, in bytes. With -1 the edge chooses."},
     http2MaxFrameSize: {"kind":"number","default":16384,"description":"The largest HTTP/2 frame, in bytes."},
-    pipelining: {"kind":"flag","default":false,"description":"A setting of Gravitee, which has no effect."},
+    pipelining: {"kind":"flag","default":false,"description":"Whether Gravitee sends requests without waiting for earlier responses."},
     clearTextUpgrade: {"kind":"flag","default":true,"description":"A setting of Gravitee, which has no effect."},
   },
   http_address: {
@@ -259,7 +268,7 @@ export const OBJECTS = {
   kafka_consumer: {
     enabled: {"kind":"flag","default":false,"description":"Whether clients can subscribe."},
     topics: {"kind":"list","description":"The topics to read."},
-    topicPattern: {"kind":"text","description":"A regular expression for the topics, if none is listed."},
+    topicPattern: {"kind":"text","description":"A regular expression for the topics."},
     autoOffsetReset: {"kind":"choice","options":["earliest","latest","none"],"default":"latest","description":"Where a group without committed offsets starts."},
     isolationLevel: {"kind":"choice","options":["read_uncommitted","read_committed"],"default":"read_uncommitted","description":"Which records of transactions are read."},
     groupScope: {"kind":"choice","options":["api","client"],"description":"Whether requests with the same client identifier share a consumer group within one API, or across APIs. The default is `api`, except in an API that was first deployed before feature level 6."},
@@ -274,7 +283,7 @@ export const OBJECTS = {
   },
   kafka_sasl: {
     mechanism: {"object":"mechanism"},
-    saslMechanism: {"kind":"choice","options":["PLAIN","SCRAM-SHA-256","SCRAM-SHA-512"],"description":"Without `mechanism`: the mechanism for `saslJaasConfig`."},
+    saslMechanism: {"kind":"choice","options":["PLAIN","SCRAM-SHA-256","SCRAM-SHA-512"],"description":"The mechanism for `saslJaasConfig`."},
     saslJaasConfig: {"kind":"text","description":"A JAAS entry with a `username` and a `password`."},
   },
   kafka_security: {
@@ -296,11 +305,11 @@ export const OBJECTS = {
   },
   listener: {
     type: {"kind":"choice","options":["http","subscription","tcp","kafka"],"required":true,"description":"The protocol of the clients. `subscription` is for webhooks."},
-    pathMappings: {"kind":"list","description":"For `http`: patterns such as `/products/:id`, which group paths in analytics."},
+    pathMappings: {"kind":"list","description":"Patterns such as `/products/:id`, which group paths in analytics."},
     cors: {"object":"cors"},
-    hosts: {"kind":"list","description":"For `tcp`: the server names (SNI) that select the API."},
-    host: {"kind":"text","description":"For `kafka`: the prefix of the server names that select the API."},
-    port: {"kind":"number","description":"For `kafka`: the port that clients are told to use. By default it is that of the edge."},
+    hosts: {"kind":"list","description":"The server names (SNI) that select the API."},
+    host: {"kind":"text","description":"The prefix of the server names that select the API."},
+    port: {"kind":"number","description":"The port that clients are told to use. By default it is that of the edge."},
     servers: {"kind":"list","description":"The IDs of the edge's servers on which the API is served. By default it is served on all."},
   },
   llm_address: {
@@ -310,9 +319,9 @@ export const OBJECTS = {
   },
   llm_authentication: {
     type: {"kind":"choice","options":["NONE","BEARER","API_KEY"],"required":true,"description":"How the key is sent."},
-    bearer: {"kind":"text","description":"For `BEARER`: the token, as an expression that reads a secret or an encrypted property."},
-    apiKey: {"kind":"text","description":"For `API_KEY`: the key, as such an expression."},
-    headerName: {"kind":"text","description":"For `API_KEY`: the header. By default Anthropic gets `x-api-key`, and other providers get a bearer token."},
+    bearer: {"kind":"text","description":"The token, as an expression that reads a secret or an encrypted property."},
+    apiKey: {"kind":"text","description":"The key, as such an expression."},
+    headerName: {"kind":"text","description":"The header. By default Anthropic gets `x-api-key`, and other providers get a bearer token."},
   },
   llm_model: {
     name: {"kind":"text","required":true,"description":"The `model` of a request."},
@@ -323,7 +332,7 @@ export const OBJECTS = {
   },
   load_balancer: {
     type: {"kind":"choice","options":["round-robin","random","weighted-round-robin","weighted-random","least-request","consistent-hash"],"default":"round-robin","description":"The algorithm. All but `round-robin` and `random` use the `weight` of each endpoint."},
-    key: {"kind":"text","description":"For `consistent-hash`: the expression whose value selects the endpoint. A request without a value gets any."},
+    key: {"kind":"text","description":"The expression whose value selects the endpoint. A request without a value gets any."},
     stickySession: {"object":"sticky_session"},
     ejection: {"object":"ejection"},
   },
@@ -366,17 +375,17 @@ export const OBJECTS = {
   },
   mechanism: {
     type: {"kind":"choice","options":["NONE","PLAIN","SCRAM-SHA-256","SCRAM-SHA-512","OAUTHBEARER","OAUTHBEARER_TOKEN","DELEGATE_TO_BROKER","GSSAPI","AWS_MSK_IAM"],"default":"NONE","description":"The SASL mechanism. `GSSAPI` can be stored, but not deployed. `DELEGATE_TO_BROKER` is only for Kafka APIs."},
-    username: {"kind":"text","description":"For `PLAIN` and SCRAM: the user name."},
-    password: {"kind":"text","description":"For `PLAIN` and SCRAM: the password."},
-    tokenUrl: {"kind":"text","description":"For `OAUTHBEARER`: the token endpoint, which the edge calls with client credentials."},
-    clientId: {"kind":"text","description":"For `OAUTHBEARER`: the client ID."},
-    clientSecret: {"kind":"text","description":"For `OAUTHBEARER`: the client secret."},
-    scope: {"kind":"text","description":"For `OAUTHBEARER`: the scopes to request, with spaces between them."},
-    token: {"kind":"text","description":"For `OAUTHBEARER_TOKEN`: the token."},
-    accessKey: {"kind":"text","description":"For `AWS_MSK_IAM`: the access key ID."},
-    secretKey: {"kind":"text","description":"For `AWS_MSK_IAM`: the secret access key."},
-    sessionToken: {"kind":"text","description":"For `AWS_MSK_IAM`: the session token of temporary credentials."},
-    region: {"kind":"text","description":"For `AWS_MSK_IAM`: the region. By default it is taken from the names of the brokers."},
+    username: {"kind":"text","description":"The user name."},
+    password: {"kind":"text","description":"The password."},
+    tokenUrl: {"kind":"text","description":"The token endpoint, which the edge calls with client credentials."},
+    clientId: {"kind":"text","description":"The client ID."},
+    clientSecret: {"kind":"text","description":"The client secret."},
+    scope: {"kind":"text","description":"The scopes to request, with spaces between them."},
+    token: {"kind":"text","description":"The token."},
+    accessKey: {"kind":"text","description":"The access key ID."},
+    secretKey: {"kind":"text","description":"The secret access key."},
+    sessionToken: {"kind":"text","description":"The session token of temporary credentials."},
+    region: {"kind":"text","description":"The region. By default it is taken from the names of the brokers."},
   },
   message_sampling: {
     type: {"kind":"choice","options":["count","probability","temporal"],"description":"How the sample is chosen."},
@@ -450,6 +459,10 @@ export const OBJECTS = {
     encrypted: {"kind":"flag","default":false,"description":"Whether the value is already encrypted. Tidegate sets this field."},
     dynamic: {"kind":"flag","default":false,"description":"Whether the value was fetched by the dynamic property service."},
   },
+  property_service: {
+    type: {"kind":"choice","options":["http-dynamic-properties"],"required":true,"description":"How the properties are fetched."},
+    enabled: {"kind":"flag","default":true,"description":"Whether the service runs."},
+  },
   proxy: {
     enabled: {"kind":"flag","default":false,"description":"Whether a proxy is used."},
     useSystemProxy: {"kind":"flag","default":false,"description":"Whether it is the edge's `--system-proxy`, instead of the one that the other fields name."},
@@ -504,19 +517,14 @@ export const OBJECTS = {
   },
   selector: {
     type: {"kind":"choice","options":["http","channel","condition","mcp"],"required":true,"description":"What the selector compares."},
-    path: {"kind":"text","default":"/","description":"For `http`: the path after the listener's path. It can have parameters, as in `/orders/:id`."},
-    pathOperator: {"kind":"choice","options":["STARTS_WITH","EQUALS"],"default":"STARTS_WITH","description":"For `http`: how the path is compared. `STARTS_WITH` compares text, not segments."},
-    methods: {"kind":"list","description":"For `http` and `mcp`: the methods, such as `GET` or `tools/call`. By default all match."},
-    channel: {"kind":"text","default":"/","description":"For `channel`: the path after the listener's path, or the channel of a webhook."},
-    channelOperator: {"kind":"choice","options":["STARTS_WITH","EQUALS"],"default":"STARTS_WITH","description":"For `channel`: how the channel is compared."},
-    operations: {"kind":"list","options":["publish","subscribe"],"description":"For `channel`: the directions. By default both match."},
-    entrypoints: {"kind":"list","description":"For `channel`: the types of entrypoints. By default all match."},
-    condition: {"kind":"text","description":"For `condition`: an expression, such as `{#request.method == 'GET'}`."},
-  },
-  service: {
-    type: {"kind":"choice","options":["http-health-check","tcp-health-check","consul-service-discovery","kubernetes-service-discovery","dns-service-discovery","http-dynamic-properties"],"required":true,"description":"The kind of service."},
-    enabled: {"kind":"flag","default":true,"description":"Whether the service runs."},
-    overrideConfiguration: {"kind":"flag","default":false,"description":"Whether the health check of an endpoint replaces that of its group."},
+    path: {"kind":"text","default":"/","description":"The path. It can have parameters, as in `/orders/:id`."},
+    pathOperator: {"kind":"choice","options":["STARTS_WITH","EQUALS"],"default":"STARTS_WITH","description":"How the path is compared. `STARTS_WITH` compares text, not segments."},
+    methods: {"kind":"list","description":"The methods, such as `GET` or `tools/call`. By default all match."},
+    channel: {"kind":"text","default":"/","description":"The path, or the channel of a webhook."},
+    channelOperator: {"kind":"choice","options":["STARTS_WITH","EQUALS"],"default":"STARTS_WITH","description":"How the channel is compared."},
+    operations: {"kind":"list","options":["publish","subscribe"],"description":"The directions. By default both match."},
+    entrypoints: {"kind":"list","description":"The types of entrypoints. By default all match."},
+    condition: {"kind":"text","description":"An expression, such as `{#request.method == 'GET'}`."},
   },
   solace_address: {
     url: {"kind":"text","required":true,"description":"The URL of the broker, with the scheme `amqp`, `amqps`, `tcp` or `tcps`."},
@@ -629,7 +637,7 @@ export const OBJECTS = {
     connectTimeout: {"kind":"number","default":3000,"description":"Milliseconds for the DNS lookup, the connection and the TLS handshake."},
     readTimeout: {"kind":"number","default":10000,"description":"Milliseconds for a whole response."},
     idleTimeout: {"kind":"number","default":60000,"description":"Milliseconds for which an unused connection stays open."},
-    maxConcurrentConnections: {"kind":"number","default":5,"description":"How many messages of a subscription are delivered at once, at the levels `none` and `auto`."},
+    maxConcurrentConnections: {"kind":"number","default":5,"description":"How many messages of a subscription are delivered at once."},
   },
   websocket: {
     publisher: {"object":"websocket_side"},
