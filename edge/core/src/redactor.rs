@@ -6,7 +6,7 @@ use std::{borrow::Cow, cell::RefCell, fmt, sync::Arc};
 use http::{HeaderName, header::COOKIE};
 use serde_json::Value;
 use tidegate_model::{Kind, SecretName, api::Api, schema::Secrecy};
-use tidegate_policies::secrets::secret_values;
+use tidegate_policies::secrets::{SecretValue, visit_secrets};
 use tidegate_policy::ExchangeRequest;
 use tidegate_secret::{Fingerprint, Masker};
 
@@ -70,13 +70,10 @@ pub fn literal_secrets<'d>(
     documents: impl IntoIterator<Item = (Kind, &'d Value)>,
 ) -> Option<Box<Masker>> {
     let mut fingerprints = Vec::new();
-    for secret in documents
-        .into_iter()
-        .flat_map(|(kind, document)| secret_values(kind, document))
-    {
+    let mut add = |secret: &SecretValue<'_>| {
         // The URL of a key set would mask other URLs of its host.
         let is_url = secret.secrecy == Secrecy::Sensitive && secret.text.starts_with("http");
-        let text: &str = &secret.text;
+        let text = secret.text;
         let value = ["Bearer ", "Basic "]
             .iter()
             .find_map(|scheme| text.strip_prefix(scheme))
@@ -84,6 +81,9 @@ pub fn literal_secrets<'d>(
         if secret.is_literal() && !is_url && value.len() >= VALUE_BYTES_MIN {
             fingerprints.extend(Fingerprint::all_of(value));
         }
+    };
+    for (kind, document) in documents {
+        visit_secrets(kind, document, &mut add);
     }
     (!fingerprints.is_empty()).then(|| Box::new(fingerprints.into_iter().collect()))
 }

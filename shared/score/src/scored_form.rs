@@ -1,11 +1,15 @@
 //! The form in which rules see a definition: a Gravitee export, without secrets.
 
+use std::{collections::HashMap, ptr};
+
 use serde_json::{Value, json};
 use tidegate_model::{DocumentFormat, ExportInfo, Kind, export, page::PageType};
-use tidegate_policies::secrets::secret_values;
+use tidegate_policies::secrets::visit_secrets;
 
 /// Not empty, so that rules can tell that a secret is there.
 const MASK: &str = "********";
+/// Rules must be able to tell a reference to a secret from the secret.
+const EXPRESSION_MASK: &str = "{#********}";
 
 /// Returns the export of a draft. It lists the draft's own pages and `pages`, without their content.
 #[must_use]
@@ -24,37 +28,31 @@ pub fn scored_form(mut draft: Value, pages: &[Value]) -> String {
     if let Some(fields) = draft.as_object_mut() {
         fields.insert("pages".to_owned(), listed.into());
     }
-    mask_secrets(&mut draft);
-    mask_urls(&mut draft);
+    let mut masks = HashMap::new();
+    visit_secrets(Kind::Api, &draft, &mut |secret| {
+        if !secret.text.starts_with("secret://") {
+            masks.insert(
+                ptr::from_ref(secret.value),
+                if secret.is_literal() {
+                    MASK
+                } else {
+                    EXPRESSION_MASK
+                },
+            );
+        }
+    });
+    mask(&mut draft, &masks);
     export(&draft, DocumentFormat::Envelope, &ExportInfo::default())
 }
 
-fn mask_secrets(draft: &mut Value) {
-    let secrets = secret_values(Kind::Api, draft)
-        .into_iter()
-        .filter(|secret| !secret.text.starts_with("secret://"));
-    for (is_literal, path) in
-        Vec::from_iter(secrets.map(|secret| (secret.is_literal(), secret.path)))
-    {
-        let value = path
-            .iter()
-            .fold(&mut *draft, |value, name| match name.parse::<usize>() {
-                Ok(index) if value.is_array() => &mut value[index],
-                _ => &mut value[name],
-            });
-        // Rules must be able to tell a reference to a secret from the secret.
-        *value = if is_literal {
-            MASK.into()
-        } else {
-            format!("{{#{MASK}}}").into()
-        };
+/// Masks the users of URLs, and the values at the addresses in `masks`.
+fn mask(value: &mut Value, masks: &HashMap<*const Value, &str>) {
+    if let Some(masked) = masks.get(&ptr::from_ref(&*value)) {
+        *value = (*masked).into();
     }
-}
-
-fn mask_urls(value: &mut Value) {
     match value {
-        Value::Array(items) => items.iter_mut().for_each(mask_urls),
-        Value::Object(fields) => fields.values_mut().for_each(mask_urls),
+        Value::Array(items) => items.iter_mut().for_each(|item| mask(item, masks)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| mask(field, masks)),
         Value::String(text) => mask_user_info(text),
         _ => {}
     }

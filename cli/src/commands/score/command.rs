@@ -162,8 +162,22 @@ fn lint_file(
             && Severity::Warn <= Severity::from(args.fail_severity as u8);
         if let Some(export) = export.filter(|export| !(fails_unknown && advisory::is_ai(export))) {
             advisory.extend(advisory::of_export(&export, &written));
+            if advisory::is_ai(&export) {
+                let options = LintOptions {
+                    needs_format: true,
+                    ..options
+                };
+                let found = ruleset.lint(name, text, &Disk, options).into_iter();
+                advisory.extend(found.filter(|finding| ruleset.has_rule(&finding.code)));
+            }
         }
         return vec![written];
+    }
+    let documents = parse_values(name, text.as_bytes(), SourceOptions::DEFINITION);
+    if !args.quiet && documents.is_ok_and(|documents| documents.len() > apis.len()) {
+        output::note(&format!(
+            "note: {name}: only the APIs among its documents are scored"
+        ));
     }
     // Nothing is advisory where the file as it is written fails already.
     if !written.iter().any(|finding| fails(args, finding)) {

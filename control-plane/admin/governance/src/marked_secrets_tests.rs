@@ -156,7 +156,10 @@ fn a_literal_secret_lowers_the_score_of_every_type_of_api() {
         });
         assert_eq!(
             is_found,
-            [sample.field.is_secret, false],
+            [
+                sample.field.is_secret || sample.field.id.ends_with("keyStore.content"),
+                false
+            ],
             "{kind}: {:?}",
             sample.field
         );

@@ -2,7 +2,7 @@
 
 use tidegate_model::{Kind, schema::Secrecy};
 use tidegate_policies::{
-    routing::shared_policy_group::SharedPolicyGroupPolicy, secrets::secret_values,
+    routing::shared_policy_group::SharedPolicyGroupPolicy, secrets::visit_secrets,
 };
 use tidegate_policy::{Protection, RegisteredPolicy};
 
@@ -58,11 +58,14 @@ pub(super) fn no_literal_secrets(export: &Value, call: &mut Call<'_>) {
         .map(serde_json::Value::take)
         .unwrap_or_default();
     for (parent, part) in [(Some("api"), &api), (None, &beside)] {
-        for secret in secret_values(Kind::Api, part) {
+        visit_secrets(Kind::Api, part, &mut |secret| {
             if secret.secrecy == Secrecy::Secret && secret.is_literal() {
-                let path = parent.map(str::to_owned).into_iter().chain(secret.path);
+                let path = parent
+                    .map(str::to_owned)
+                    .into_iter()
+                    .chain(secret.path.iter().cloned());
                 call.report_from_root(path.collect(), "the secret is in clear text");
             }
-        }
+        });
     }
 }

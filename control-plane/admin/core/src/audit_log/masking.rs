@@ -10,6 +10,8 @@ use tidegate_policies::secrets::is_marked;
 const MASK: &str = "********";
 /// Begins a fingerprint. No stored text has a NUL.
 const MARKER: &str = "\0secret ";
+/// Longer than the path of any marked field. It bounds the work for each value.
+const POINTER_MAX: usize = 200;
 /// Stands for a value that does not fit.
 pub(super) const OMITTED: &str = "(omitted)";
 /// Fields that are not named like secrets, but where users put them: properties and dictionary
@@ -34,7 +36,10 @@ pub(super) fn fingerprint(value: &mut Value) {
 /// Masks the fingerprints and the marked fields in a JSON Patch.
 pub(super) fn mask(patch: &mut Value) {
     for operation in patch.as_array_mut().into_iter().flatten() {
-        let pointer = operation["path"].as_str().unwrap_or_default().to_owned();
+        let pointer = format!(
+            "{:.POINTER_MAX$}",
+            operation["path"].as_str().unwrap_or_default()
+        );
         if let Some(value) = operation
             .get_mut("value")
             .filter(|value| **value != OMITTED)
@@ -59,9 +64,12 @@ fn mask_at(pointer: &str, value: &mut Value) {
         Value::String(text) if text.starts_with(MARKER) => *value = MASK.into(),
         Value::String(_) | Value::Number(_) if is_marked(pointer) => *value = MASK.into(),
         Value::Array(items) => items.iter_mut().for_each(|item| mask_at(pointer, item)),
-        Value::Object(fields) => fields
-            .iter_mut()
-            .for_each(|(name, field)| mask_at(&format!("{pointer}/{name}"), field)),
+        Value::Object(fields) => fields.iter_mut().for_each(|(name, field)| {
+            mask_at(
+                &format!("{pointer:.POINTER_MAX$}/{name:.POINTER_MAX$}"),
+                field,
+            )
+        }),
         _ => {}
     }
 }

@@ -12,4 +12,4 @@ mod values;
 pub use fields::is_store_or_proxy_field;
 pub use find::{SecretField, find_secrets};
 pub use marks::is_marked;
-pub use values::{SecretValue, redact_violations, secret_values};
+pub use values::{SecretValue, redact_violations, visit_secrets};

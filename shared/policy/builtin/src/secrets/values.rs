@@ -1,7 +1,5 @@
 //! Finds the secret values of a document: by the schema's marks, and by their names where it has none.
 
-use std::borrow::Cow;
-
 use serde_json::Value;
 use tidegate_model::{Kind, SecretName, Violation, schema::Secrecy, validate::is_within};
 
@@ -9,15 +7,21 @@ use super::marks::Marks;
 
 /// An error that has this much of the start of a secret quotes it.
 const QUOTED_BYTES_MIN: usize = 8;
+/// Longer names are cut in paths, which readers copy.
+const NAME_BYTES_MAX: usize = 200;
 
 /// A string or a number that must not be shown.
 pub struct SecretValue<'d> {
     /// The names and indexes that lead to it.
-    pub path: Vec<String>,
+    pub path: &'d [String],
+    /// The same, as violations write it.
+    dotted_path: &'d str,
+    /// The value in the document.
+    pub value: &'d Value,
     /// Never [`Secrecy::Public`].
     pub secrecy: Secrecy,
-    /// The value, which is not empty.
-    pub text: Cow<'d, str>,
+    /// Its text, which is not empty.
+    pub text: &'d str,
 }
 
 impl SecretValue<'_> {
@@ -26,30 +30,28 @@ impl SecretValue<'_> {
     pub fn is_literal(&self) -> bool {
         !self.text.contains("{#") && !self.text.starts_with("secret://")
     }
-
-    fn dotted_path(&self) -> String {
-        self.path
-            .iter()
-            .fold(String::new(), |path, name| match name.parse::<usize>() {
-                Ok(index) => format!("{path}[{index}]"),
-                Err(_) if path.is_empty() => name.clone(),
-                Err(_) => format!("{path}.{name}"),
-            })
-    }
 }
 
 impl std::fmt::Debug for SecretValue<'_> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.write_str(&self.dotted_path())
+        formatter.write_str(self.dotted_path)
     }
 }
 
-/// Lists the secret values of a document of this kind.
-#[must_use]
-pub fn secret_values(kind: Kind, document: &Value) -> Vec<SecretValue<'_>> {
-    let mut finder = Finder::default();
-    finder.visit(document, "", Marks::of(kind), Secrecy::Public);
-    finder.found
+/// Calls `visitor` with each secret value of a document of this kind.
+pub fn visit_secrets(kind: Kind, document: &Value, visitor: &mut dyn FnMut(&SecretValue<'_>)) {
+    let mut finder = Finder {
+        path: Vec::new(),
+        dotted_path: String::new(),
+        visitor,
+    };
+    finder.visit(
+        document,
+        Context {
+            marks: Marks::of(kind),
+            ..Context::default()
+        },
+    );
 }
 
 /// Removes the secrets of a document from its violations.
@@ -57,17 +59,17 @@ pub fn redact_violations(kind: Kind, document: &Value, violations: &mut [Violati
     if violations.is_empty() {
         return;
     }
-    for secret in secret_values(kind, document)
-        .iter()
-        .filter(|secret| secret.is_literal())
-    {
+    visit_secrets(kind, document, &mut |secret| {
+        if !secret.is_literal() {
+            return;
+        }
         let (path, start) = (
-            secret.dotted_path(),
+            secret.dotted_path,
             &secret.text[..secret.text.floor_char_boundary(QUOTED_BYTES_MIN)],
         );
         for violation in violations
             .iter_mut()
-            .filter(|violation| is_within(&path, &violation.path))
+            .filter(|violation| is_within(path, &violation.path))
         {
             // Any other value describes the problem in words.
             if violation.value.starts_with(['"', '{', '['])
@@ -76,72 +78,149 @@ pub fn redact_violations(kind: Kind, document: &Value, violations: &mut [Violati
                 "[redacted]".clone_into(&mut violation.value);
             }
         }
+    });
+}
+
+/// What is known of the field that holds a value.
+#[derive(Clone, Copy, Default)]
+struct Context {
+    marks: Option<&'static Marks>,
+    /// The strongest mark of the field and of those above it.
+    marked: Secrecy,
+    /// What its name suggests.
+    named: Secrecy,
+    is_key_store: bool,
+    is_encrypted: bool,
+}
+
+impl Context {
+    fn of_field(self, object: &Value, name: &str) -> Self {
+        let marks = self.marks.and_then(|marks| marks.field_of(object, name));
+        let label = match name {
+            // A header, an attribute or a property.
+            "value" => object["name"]
+                .as_str()
+                .or(object["key"].as_str())
+                .unwrap_or_default(),
+            name => name,
+        };
+        let own = match name {
+            "content" | "key" if self.is_key_store => Secrecy::Secret,
+            _ => marks.map_or(Secrecy::Public, |marks| marks.secrecy),
+        };
+        Self {
+            marks,
+            marked: self.marked.max(own),
+            named: match SecretName::Certain.matches(label) {
+                false => Secrecy::Public,
+                // Many cookies are preferences.
+                true if label.to_ascii_lowercase().ends_with("cookie") => Secrecy::Sensitive,
+                true => Secrecy::Secret,
+            },
+            is_key_store: name.eq_ignore_ascii_case("keyStore"),
+            is_encrypted: name == "value"
+                && (object["encrypted"] == true || object["encryptable"] == true),
+        }
+    }
+
+    fn secrecy(self, text: &str) -> Secrecy {
+        // As in `Access-Control-Allow-Credentials` and `X-Password-Reset-Url`.
+        let is_setting = matches!(text, "true" | "false")
+            || text.starts_with("http://")
+            || text.starts_with("https://");
+        match self.marked {
+            _ if self.is_encrypted => Secrecy::Sensitive,
+            _ if text.contains("PRIVATE KEY") => Secrecy::Secret,
+            Secrecy::Public if is_setting => self.named.min(Secrecy::Sensitive),
+            Secrecy::Public => self.named,
+            marked => marked,
+        }
     }
 }
 
-#[derive(Default)]
-struct Finder<'d> {
+struct Finder<'v> {
     path: Vec<String>,
-    found: Vec<SecretValue<'d>>,
+    dotted_path: String,
+    visitor: &'v mut dyn FnMut(&SecretValue<'_>),
 }
 
-impl<'d> Finder<'d> {
-    /// `name` says what `value` is, and `marked` is the strongest mark of its field and of those above it.
-    fn visit(&mut self, value: &'d Value, name: &str, marks: Option<&Marks>, marked: Secrecy) {
+impl Finder<'_> {
+    fn visit(&mut self, value: &Value, context: Context) {
         match value {
             Value::Array(items) => {
                 for (index, item) in items.iter().enumerate() {
-                    self.path.push(index.to_string());
-                    self.visit(item, name, marks, marked);
-                    self.path.pop();
+                    self.enter(["[", &index.to_string(), "]"], item, context);
                 }
             }
             Value::Object(fields) => {
-                for (field, inner) in fields {
-                    let marks = marks.and_then(|marks| marks.field_of(value, field));
-                    let mut secrecy =
-                        marked.max(marks.map_or(Secrecy::Public, |marks| marks.secrecy));
-                    let label = match field.as_str() {
-                        // A header, an attribute or a property.
-                        "value" => {
-                            if value["encrypted"] == true || value["encryptable"] == true {
-                                secrecy = Secrecy::Sensitive;
-                            }
-                            value["name"]
-                                .as_str()
-                                .or(value["key"].as_str())
-                                .unwrap_or_default()
-                        }
-                        "content" | "key" if name.eq_ignore_ascii_case("keyStore") => "keyContent",
-                        field => field,
-                    };
-                    self.path.push(field.clone());
-                    self.visit(inner, label, marks, secrecy);
-                    self.path.pop();
+                let dot = if self.path.is_empty() { "" } else { "." };
+                for (name, field) in fields {
+                    let short = &name[..name.floor_char_boundary(NAME_BYTES_MAX)];
+                    self.enter([dot, short, ""], field, context.of_field(value, name));
                 }
             }
-            Value::String(text) if !text.is_empty() => self.scalar(text.into(), name, marked),
-            Value::Number(number) => self.scalar(number.to_string().into(), name, marked),
+            Value::String(text) if !text.is_empty() => self.scalar(value, text, context),
+            Value::Number(number) => self.scalar(value, &number.to_string(), context),
             _ => {}
         }
     }
 
-    fn scalar(&mut self, text: Cow<'d, str>, name: &str, marked: Secrecy) {
-        let secrecy = match marked {
-            Secrecy::Public
-                if !SecretName::Certain.matches(name) && !text.contains("PRIVATE KEY") =>
-            {
-                return;
-            }
-            // Many cookies are preferences.
-            Secrecy::Public if name.to_ascii_lowercase().ends_with("cookie") => Secrecy::Sensitive,
-            Secrecy::Public => Secrecy::Secret,
-            marked => marked,
-        };
-        self.found.push(SecretValue {
-            path: self.path.clone(),
-            secrecy,
-            text,
-        });
+    /// `segment` is a name or an index between its punctuation.
+    fn enter(&mut self, segment: [&str; 3], value: &Value, context: Context) {
+        let length = self.dotted_path.len();
+        self.dotted_path.extend(segment);
+        self.path.push(segment[1].to_owned());
+        self.visit(value, context);
+        self.path.pop();
+        self.dotted_path.truncate(length);
+    }
+
+    fn scalar(&mut self, value: &Value, text: &str, context: Context) {
+        let secrecy = context.secrecy(text);
+        if secrecy != Secrecy::Public {
+            (self.visitor)(&SecretValue {
+                path: &self.path,
+                dotted_path: &self.dotted_path,
+                value,
+                secrecy,
+                text,
+            });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_value_decides_where_the_mark_or_the_name_is_unsure() {
+        let key = "-----BEGIN PRIVATE KEY-----";
+        let step = |content: &str| json!({"flows": [{"request": [{"policy": "policy-generate-jwt", "configuration": {"content": content}}]}]});
+        for (document, expected) in [
+            (step(key), Secrecy::Secret),
+            (step("/keys/a.pem"), Secrecy::Sensitive),
+            (
+                json!({"key": "a", "value": key, "encryptable": true}),
+                Secrecy::Sensitive,
+            ),
+            (
+                json!({"name": "Access-Control-Allow-Credentials", "value": "true"}),
+                Secrecy::Sensitive,
+            ),
+            (
+                json!({"x".repeat(100_000): {"password": 1}}),
+                Secrecy::Secret,
+            ),
+        ] {
+            let mut found = Vec::new();
+            visit_secrets(Kind::Api, &document, &mut |secret| {
+                assert!(secret.path[0].len() <= NAME_BYTES_MAX);
+                found.push(secret.secrecy);
+            });
+            assert_eq!(found, [expected]);
+        }
     }
 }
