@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use tidegate_control_admin_core::{AdminError, Call};
 use tidegate_control_admin_identity::tokens::{has_joined_with, long_lived_join_tokens};
-use tidegate_control_distribution::edges::listed_rejections;
 use tidegate_model::FindingCode;
 use tidegate_proto::{
     admin::v1::{ClusterStatus, Diagnosis, Finding, Member, finding::Severity},
@@ -14,8 +13,10 @@ use tidegate_state::{StateReader, TokenRecord};
 use tidegate_telemetry::clock::now_ms;
 
 use super::{
-    doctor_analytics, doctor_certificates, doctor_edges, doctor_edges::listener_certificates,
-    doctor_messages, doctor_releases, doctor_secrets, doctor_shedding, service::ClusterService,
+    doctor_analytics, doctor_certificates, doctor_edges,
+    doctor_edges::{edge_caches, edge_rejections, edges_behind, listener_certificates},
+    doctor_messages, doctor_releases, doctor_secrets, doctor_shedding,
+    service::ClusterService,
 };
 
 /// Maximum replication lag, in entries, that is not reported.
@@ -399,74 +400,6 @@ fn join_tokens(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         found.push(finding(
             Severity::Warning,
             FindingCode::JoinTokenExpiry,
-            message,
-            remedy,
-        ));
-    }
-}
-
-fn edges_behind(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
-    let is_behind =
-        |edge: &&PeerEdge| edge.connected && edge.active_revision < edge.published_revision;
-    let behind = names(
-        context
-            .edges
-            .iter()
-            .filter(is_behind)
-            .map(|edge| edge.edge_id.as_str()),
-    );
-    if !behind.is_empty() {
-        let message = format!("edges have not activated the latest configuration: {behind}");
-        let remedy = "normal just after a deployment; otherwise: tidegate edges describe EDGE";
-        found.push(finding(
-            Severity::Notice,
-            FindingCode::EdgesBehind,
-            message,
-            remedy,
-        ));
-    }
-    let disconnected = context.edges.iter().filter(|edge| !edge.connected);
-    let disconnected = names(disconnected.map(|edge| edge.edge_id.as_str()));
-    if !disconnected.is_empty() {
-        let message = format!("edges seen in the last day are disconnected: {disconnected}");
-        let remedy = "if they are still running, they serve their last configuration: check their logs and their connectivity to the nodes";
-        found.push(finding(
-            Severity::Warning,
-            FindingCode::EdgesGone,
-            message,
-            remedy,
-        ));
-    }
-}
-
-fn edge_rejections(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
-    let rejecting = context
-        .edges
-        .iter()
-        .filter(|edge| listed_rejections(edge).next().is_some());
-    let rejecting = names(rejecting.map(|edge| edge.edge_id.as_str()));
-    if !rejecting.is_empty() {
-        let message = format!("edges rejected some objects: {rejecting}");
-        let remedy = "see which and why: tidegate edges describe EDGE";
-        found.push(finding(
-            Severity::Warning,
-            FindingCode::ObjectsRejected,
-            message,
-            remedy,
-        ));
-    }
-}
-
-fn edge_caches(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
-    let stale = context.edges.iter().filter(|edge| edge.cache_stale);
-    let stale = names(stale.map(|edge| edge.edge_id.as_str()));
-    if !stale.is_empty() {
-        let message =
-            format!("edges cannot write their cache, and need a node to restart: {stale}");
-        let remedy = "free space in their data directory, or fix the cause in their CACHE alarm; they retry automatically";
-        found.push(finding(
-            Severity::Warning,
-            FindingCode::EdgeCacheStale,
             message,
             remedy,
         ));

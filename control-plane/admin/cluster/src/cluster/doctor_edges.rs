@@ -7,6 +7,7 @@ use std::{
 
 use tidegate_control_admin_apis::{client_address, client_address::ClientAddressUse};
 use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, paging};
+use tidegate_control_distribution::edges::listed_rejections;
 use tidegate_model::{AssetKind, FindingCode};
 use tidegate_proto::{
     admin::v1::{Diagnosis, EdgeState, Finding, finding::Severity},
@@ -163,4 +164,72 @@ fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, A
         }
     }
     Ok(exposed)
+}
+
+pub(super) fn edges_behind(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let is_behind =
+        |edge: &&PeerEdge| edge.connected && edge.active_revision < edge.published_revision;
+    let behind = names(
+        context
+            .edges
+            .iter()
+            .filter(is_behind)
+            .map(|edge| edge.edge_id.as_str()),
+    );
+    if !behind.is_empty() {
+        let message = format!("edges have not activated the latest configuration: {behind}");
+        let remedy = "normal just after a deployment; otherwise: tidegate edges describe EDGE";
+        found.push(finding(
+            Severity::Notice,
+            FindingCode::EdgesBehind,
+            message,
+            remedy,
+        ));
+    }
+    let disconnected = context.edges.iter().filter(|edge| !edge.connected);
+    let disconnected = names(disconnected.map(|edge| edge.edge_id.as_str()));
+    if !disconnected.is_empty() {
+        let message = format!("edges seen in the last day are disconnected: {disconnected}");
+        let remedy = "if they are still running, they serve their last configuration: check their logs and their connectivity to the nodes";
+        found.push(finding(
+            Severity::Warning,
+            FindingCode::EdgesGone,
+            message,
+            remedy,
+        ));
+    }
+}
+
+pub(super) fn edge_rejections(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let rejecting = context
+        .edges
+        .iter()
+        .filter(|edge| listed_rejections(edge).next().is_some());
+    let rejecting = names(rejecting.map(|edge| edge.edge_id.as_str()));
+    if !rejecting.is_empty() {
+        let message = format!("edges rejected some objects: {rejecting}");
+        let remedy = "see which and why: tidegate edges describe EDGE";
+        found.push(finding(
+            Severity::Warning,
+            FindingCode::ObjectsRejected,
+            message,
+            remedy,
+        ));
+    }
+}
+
+pub(super) fn edge_caches(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
+    let stale = context.edges.iter().filter(|edge| edge.cache_stale);
+    let stale = names(stale.map(|edge| edge.edge_id.as_str()));
+    if !stale.is_empty() {
+        let message =
+            format!("edges cannot write their cache, and need a node to restart: {stale}");
+        let remedy = "free space in their data directory, or fix the cause in their CACHE alarm; they retry automatically";
+        found.push(finding(
+            Severity::Warning,
+            FindingCode::EdgeCacheStale,
+            message,
+            remedy,
+        ));
+    }
 }
