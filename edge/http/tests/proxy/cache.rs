@@ -138,6 +138,7 @@ fn bodies_of_unknown_length_pass_and_only_complete_documents_are_cached() {
     let long = format!("300000\r\n{}\r\n{END}", "x".repeat(0x30_0000));
     for (content_type, rest, is_cached) in [
         ("text/event-stream", END, false),
+        ("application/jsonl", END, false),
         ("application/grpc-web+proto", END, false),
         ("text/plain", END, true),
         ("text/plain", "", false),

@@ -223,13 +223,6 @@ impl FakeEndpoint {
 }
 
 impl Invocation for FakeEndpoint {
-    fn keep_request<'a>(
-        &'a mut self,
-        _: &'a mut Exchange,
-    ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
-        Box::pin(async { Ok(()) })
-    }
-
     fn request_stream(&self) -> Option<Rc<dyn RequestStream>> {
         None
     }

@@ -52,17 +52,23 @@ impl Exchange {
         };
     }
 
-    /// Returns the identities of the caller besides its subscription. The last is the attribute `user`, with which a
-    /// script or `assign-attributes` can establish one.
+    /// Takes over the identities that steps have established on a `copy` of this exchange.
+    pub fn adopt_caller(&mut self, copy: &Self) {
+        self.principals = Principals::Many(copy.caller().collect());
+    }
+
+    /// Returns the identities of the caller besides its subscription. The last are the attribute `user` with and without
+    /// its prefix, with which a script, a callout or `assign-attributes` can establish one.
     pub fn caller(&self) -> impl Iterator<Item = Principal> {
-        let user = self
-            .attributes
-            .get_platform("user")
-            .and_then(Value::to_text);
+        let users = [
+            self.attributes.get_platform("user"),
+            self.attributes.get("user"),
+        ];
+        let users = users.into_iter().flatten().filter_map(Value::to_text);
         self.principals
             .as_slice()
             .iter()
             .cloned()
-            .chain(user.map(Principal::User))
+            .chain(users.map(Principal::User))
     }
 }

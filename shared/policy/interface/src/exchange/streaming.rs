@@ -8,11 +8,16 @@ use http::{
 use super::{ExchangeRequest, ExchangeResponse, Headers};
 
 /// The starts of the media types of streams.
-const STREAM_TYPES: [&str; 5] = [
+const STREAM_TYPES: [&str; 10] = [
     "text/event-stream",
     "application/grpc",
     "application/connect+",
     "application/x-ndjson",
+    "application/ndjson",
+    "application/jsonl",
+    "application/x-jsonl",
+    "application/json-seq",
+    "application/stream+json",
     "multipart/x-mixed-replace",
 ];
 

@@ -51,7 +51,12 @@ impl Key {
     }
 
     /// Adds the caller and the destination, which plans and steps after this one may have decided.
-    pub(super) fn complete(&self, exchange: &Exchange, group: Option<&str>) -> String {
+    pub(super) fn complete(
+        &self,
+        exchange: &Exchange,
+        group: Option<&str>,
+        model: Option<&str>,
+    ) -> String {
         let (mut application, mut parts) = ("", Parts::default());
         if self.scope == CacheScope::Application {
             application = exchange
@@ -61,6 +66,9 @@ impl Key {
             exchange
                 .caller()
                 .for_each(|principal| parts.add_principal(&principal));
+        }
+        if let Some(model) = model {
+            parts.add("model", model.as_bytes());
         }
         if let Some(group) = group {
             parts.add("group", group.as_bytes());

@@ -15,7 +15,7 @@ use tidegate_policy::{
 
 use super::freshness::{Freshness, freshness};
 use super::key::Key;
-use super::protocols::{asks_for_stream, reports_error};
+use super::protocols::{cacheable_model, reports_error};
 use super::stored;
 use super::variant::variant;
 use crate::support::variables::Variable;
@@ -37,11 +37,17 @@ pub(super) struct CacheRules {
 pub(super) struct Lookup {
     pub(super) cache: Arc<dyn CacheResource>,
     pub(super) key: Key,
+    pub(super) is_model_call: bool,
     pub(super) is_refresh: bool,
     pub(super) rules: Arc<CacheRules>,
 }
 
 impl Interceptor for Lookup {
+    // This makes the edge buffer the body, which names the model, even if `key` does not read it.
+    fn repeats_request(&self) -> bool {
+        self.is_model_call
+    }
+
     fn around<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -49,12 +55,17 @@ impl Interceptor for Lookup {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
-            if asks_for_stream(exchange, services).await {
-                return inner.call(exchange).await;
+            let mut model = None;
+            if self.is_model_call {
+                model = cacheable_model(exchange, services).await;
+                if model.is_none() {
+                    return inner.call(exchange).await;
+                }
             }
+            let model = model.as_deref();
             let key = self
                 .key
-                .complete(exchange, inner.split_group(exchange).as_deref());
+                .complete(exchange, inner.split_group(exchange).as_deref(), model);
             if !self.is_refresh && self.serve_cached(&key, exchange, services).await {
                 return Ok(());
             }
@@ -62,7 +73,7 @@ impl Interceptor for Lookup {
             let step_headers = std::mem::take(&mut exchange.response.headers);
             let result = inner.call(exchange).await;
             let result = match result {
-                Ok(()) => self.store(exchange, services, inner).await,
+                Ok(()) => self.store(model, exchange, services, inner).await,
                 Err(failure) => Err(failure),
             };
             append_headers(&mut exchange.response.headers, step_headers.into_map());
@@ -102,6 +113,7 @@ impl Lookup {
     /// Stores the endpoint's response if it is cacheable.
     async fn store(
         &self,
+        model: Option<&str>,
         exchange: &mut Exchange,
         services: &Services,
         inner: &mut dyn Invocation,
@@ -114,7 +126,7 @@ impl Lookup {
             // After a failover, another group has responded than the one that was looked up.
             key: self
                 .key
-                .complete(exchange, inner.split_group(exchange).as_deref()),
+                .complete(exchange, inner.split_group(exchange).as_deref(), model),
             time_to_live,
             rules: Arc::clone(&self.rules),
         };

@@ -16,7 +16,7 @@ use super::{
     config::{CacheConfig, CacheScope},
     key::Key,
     lookup::{CacheRules, Lookup},
-    protocols::is_cacheable,
+    protocols::{is_cacheable, is_model_call},
 };
 
 const TIME_TO_LIVE_SECONDS: u64 = 600;
@@ -165,6 +165,7 @@ impl CacheStep {
         Ok(is_cacheable(exchange, custom).then(|| Lookup {
             cache,
             key: Key::new(&exchange.request, custom, self.scope),
+            is_model_call: is_model_call(exchange),
             is_refresh,
             rules: Arc::clone(&self.rules),
         }))

@@ -1,13 +1,14 @@
 //! The requests and responses that their protocol keeps out of a cache.
 
 use tidegate_json::RawObject;
-use tidegate_policy::{AiCall, Content, CostEstimate, Exchange, Services};
+use tidegate_policy::{AiCall, CostEstimate, Exchange, Services};
 
 /// Returns whether a stored response can serve the request. `custom` is the value of the option `key`.
 pub(super) fn is_cacheable(exchange: &Exchange, custom: &str) -> bool {
     let request = &exchange.request;
     match exchange.ai.as_deref() {
-        None => !request.is_stream(),
+        _ if request.is_stream() => false,
+        None => true,
         // All prompts have the same URL.
         Some(AiCall::Llm(_)) => request.method.is_safe() || !custom.is_empty(),
         // A server's response belongs to one message, but the edge may have turned a tool call into a plain GET.
@@ -15,31 +16,36 @@ pub(super) fn is_cacheable(exchange: &Exchange, custom: &str) -> bool {
     }
 }
 
-/// Returns whether a call of a model asks for a stream, which its key may not show.
-pub(super) async fn asks_for_stream(exchange: &Exchange, services: &Services) -> bool {
-    is_llm(exchange) && may_have(&exchange.request.content, "stream", services).await
+/// Returns whether the request calls a model.
+pub(super) fn is_model_call(exchange: &Exchange) -> bool {
+    matches!(exchange.ai.as_deref(), Some(AiCall::Llm(_))) && !exchange.request.method.is_safe()
 }
 
-/// Returns whether a model has failed after its provider has sent a successful head.
+/// Returns the model of a call; `None` if the call is invalid or asks for a stream, or the edge is too busy to tell.
+pub(super) async fn cacheable_model(exchange: &Exchange, services: &Services) -> Option<String> {
+    let body = exchange.request.content.bytes()?;
+    let reading = services.run_or_offload(CostEstimate::for_bytes(body.len()), body, |body| {
+        let call = RawObject::parse_body(body)
+            .ok()
+            .filter(|call| !is_set(call, "stream"))?;
+        call.text("model").ok()?
+    });
+    reading.await.ok()?
+}
+
+/// Returns whether a model has failed after its provider has sent a successful head, or the edge is too busy to tell.
 pub(super) async fn reports_error(exchange: &Exchange, services: &Services) -> bool {
     let response = &exchange.response;
-    is_llm(exchange)
-        && response.status.is_success()
-        && may_have(&response.content, "error", services).await
-}
-
-fn is_llm(exchange: &Exchange) -> bool {
-    matches!(exchange.ai.as_deref(), Some(AiCall::Llm(_)))
-}
-
-/// Returns whether a JSON body has `field` with a value other than null and false, or the edge is too busy to tell.
-async fn may_have(content: &Content, field: &'static str, services: &Services) -> bool {
-    let Some(body) = content.bytes() else {
+    let applies = is_model_call(exchange) && response.status.is_success();
+    let Some(body) = response.content.bytes().filter(|_| applies) else {
         return false;
     };
-    let finding = services.run_or_offload(CostEstimate::for_bytes(body.len()), body, move |body| {
-        RawObject::parse(body)
-            .is_ok_and(|object| !matches!(object.raw(field), Ok(None | Some("false"))))
+    let reading = services.run_or_offload(CostEstimate::for_bytes(body.len()), body, |body| {
+        RawObject::parse(body).is_ok_and(|object| is_set(&object, "error"))
     });
-    finding.await.unwrap_or(true)
+    reading.await.unwrap_or(true)
+}
+
+fn is_set(object: &RawObject<'_>, field: &'static str) -> bool {
+    !matches!(object.raw(field), Ok(None | Some("false")))
 }

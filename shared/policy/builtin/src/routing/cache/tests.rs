@@ -116,10 +116,14 @@ fn callers_share_responses_only_in_the_scope_api() {
 #[test]
 fn the_user_and_the_route_that_steps_assign_are_in_the_key() {
     let cache = Arc::<FakeCache>::default();
-    for attribute in ["user", "request.endpoint"] {
+    for attribute in [
+        "user",
+        "gravitee.attribute.user",
+        "gravitee.attribute.request.endpoint",
+    ] {
         for (value, calls) in [("a", 1), ("b", 1), ("a", 0)] {
             let mut exchange = with_cache(&cache);
-            exchange.attributes.set_platform(attribute, value);
+            exchange.attributes.set(&attribute.into(), value.into());
             assert_eq!(pass(&simple(), &mut exchange, OK), calls, "{attribute}");
         }
     }
@@ -131,19 +135,26 @@ fn a_prompt_gets_only_its_own_successful_response() {
     let failed = FakeReply::Response(200, &[], r#"{"error":{}}"#);
     let by_input = "{#request.jsonContent.input}";
     for (call, key, reply, expected) in [
-        (&llm, by_input, OK, [1, 1, 0, 1]),
-        (&llm, by_input, failed, [1; 4]),
-        (&llm, "", OK, [1; 4]),
-        (&mcp, "", OK, [1; 4]),
-        (&mcp, by_input, OK, [1; 4]),
+        (&llm, by_input, OK, [1, 1, 0, 1, 1]),
+        (&llm, by_input, failed, [1; 5]),
+        (&llm, "", OK, [1; 5]),
+        (&mcp, "", OK, [1; 5]),
+        (&mcp, by_input, OK, [1; 5]),
     ] {
         let cache = Arc::<FakeCache>::default();
         let configuration = json!({"cacheName": "responses", "methods": ["POST"], "key": key});
-        let calls = [("a", false), ("b", false), ("a", false), ("a", true)].map(|(end, stream)| {
+        let prompts = [
+            ("m", "a", false),
+            ("m", "b", false),
+            ("m", "a", false),
+            ("m", "a", true),
+            ("dear", "a", false),
+        ];
+        let calls = prompts.map(|(model, end, stream)| {
             let mut exchange = with_cache(&cache);
             exchange.ai = Some(Box::new(call.clone()));
             exchange.request.method = Method::POST;
-            let body = json!({"input": "x".repeat(20_000) + end, "stream": stream});
+            let body = json!({"model": model, "input": "x".repeat(20_000) + end, "stream": stream});
             exchange.request.content.set(body.to_string().into());
             pass(&configuration, &mut exchange, reply.clone())
         });
@@ -154,7 +165,7 @@ fn a_prompt_gets_only_its_own_successful_response() {
                 .lock()
                 .unwrap()
                 .keys()
-                .all(|key| key.len() < 100)
+                .all(|key| key.len() < 200)
         );
     }
 }
