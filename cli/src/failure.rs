@@ -11,6 +11,7 @@ use tonic::{Code, Status};
 pub(crate) struct Failure {
     kind: Kind,
     message: String,
+    code: Option<ErrorCode>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -30,6 +31,7 @@ impl Failure {
         Self {
             kind: Kind::Failed,
             message: message.into(),
+            code: None,
         }
     }
 
@@ -38,6 +40,7 @@ impl Failure {
         Self {
             kind: Kind::Usage,
             message: message.into(),
+            code: None,
         }
     }
 
@@ -68,6 +71,7 @@ impl Failure {
         Self {
             kind: Kind::Unreachable,
             message: message.into(),
+            code: None,
         }
     }
 
@@ -76,7 +80,13 @@ impl Failure {
         Self {
             kind: Kind::Differs,
             message: message.into(),
+            code: None,
         }
+    }
+
+    /// Returns the error code, if a node has rejected the call.
+    pub(crate) fn code(&self) -> Option<ErrorCode> {
+        self.code
     }
 
     pub(crate) fn exit_code(&self) -> ExitCode {
@@ -173,10 +183,15 @@ impl From<Status> for Failure {
                 message.push_str(&format!("\n  {line}"));
             }
         }
-        if let Some(hint) = code_of(&status).and_then(hint_for) {
+        let code = code_of(&status);
+        if let Some(hint) = code.and_then(hint_for) {
             message.push_str(&format!("\n{hint}"));
         }
-        Self { kind, message }
+        Self {
+            kind,
+            message,
+            code,
+        }
     }
 }
 

@@ -18,7 +18,10 @@ use std::process::ExitCode;
 
 use tokio::runtime::Runtime;
 
-use crate::{args::Cli, failure::Failure};
+use crate::{
+    args::{Cli, Format},
+    failure::Failure,
+};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -26,10 +29,14 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 fn main() -> ExitCode {
     commands::completion::complete_if_requested();
     let cli = Cli::from_command_line();
+    let is_for_script = matches!(cli.global.output, Format::Json | Format::Yaml);
     match run(cli) {
         Ok(()) => ExitCode::SUCCESS,
         Err(failure) => {
             output::print_error(&failure);
+            if let Some(code) = failure.code().filter(|_| is_for_script) {
+                output::note(&format!("code: {code}"));
+            }
             failure.exit_code()
         }
     }

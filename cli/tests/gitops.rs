@@ -197,3 +197,16 @@ fn completes_resource_names() -> anyhow::Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn a_script_gets_the_error_code() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
+    let ran = system.run(&["deploy", "Missing", "-o", "json"])?;
+    assert_eq!((ran.code, ran.stdout.as_str()), (1, ""));
+    assert!(
+        ran.stderr.ends_with("\ncode: NOT_FOUND\n"),
+        "{}",
+        ran.stderr
+    );
+    Ok(())
+}
