@@ -3,6 +3,11 @@
 
 use serde::Serialize;
 
+/// The error key of `grpc-status: 4`.
+pub const GRPC_DEADLINE_EXCEEDED: &str = "GRPC_DEADLINE_EXCEEDED";
+/// The error key of `grpc-status: 12`.
+pub const GRPC_UNIMPLEMENTED: &str = "GRPC_UNIMPLEMENTED";
+
 /// The class of an HTTP request, a webhook call, or a Kafka or TCP connection.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -50,7 +55,7 @@ impl Outcome {
             b"0" => return (Self::Success, None),
             b"1" => (Self::Abandoned, "GRPC_CANCELLED"),
             b"3" => (Self::ClientError, "GRPC_INVALID_ARGUMENT"),
-            b"4" => (Self::Failed, "GRPC_DEADLINE_EXCEEDED"),
+            b"4" => (Self::Failed, GRPC_DEADLINE_EXCEEDED),
             b"5" => (Self::ClientError, "GRPC_NOT_FOUND"),
             b"6" => (Self::ClientError, "GRPC_ALREADY_EXISTS"),
             b"7" => (Self::ClientError, "GRPC_PERMISSION_DENIED"),
@@ -58,7 +63,7 @@ impl Outcome {
             b"9" => (Self::ClientError, "GRPC_FAILED_PRECONDITION"),
             b"10" => (Self::ClientError, "GRPC_ABORTED"),
             b"11" => (Self::ClientError, "GRPC_OUT_OF_RANGE"),
-            b"12" => (Self::Failed, "GRPC_UNIMPLEMENTED"),
+            b"12" => (Self::Failed, GRPC_UNIMPLEMENTED),
             b"13" => (Self::Failed, "GRPC_INTERNAL"),
             b"14" => (Self::Failed, "GRPC_UNAVAILABLE"),
             b"15" => (Self::Failed, "GRPC_DATA_LOSS"),

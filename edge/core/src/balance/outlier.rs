@@ -26,6 +26,8 @@ pub struct Outlier {
     cause: Mutex<&'static str>,
     /// Twice the time of the slowest recent response head. It decays with each faster one.
     hang_ms: AtomicU64,
+    /// When the last good response head came.
+    responded_ms: AtomicU64,
 }
 
 impl Outlier {
@@ -41,10 +43,13 @@ impl Outlier {
     }
 
     /// Records the time to a good response head.
-    pub fn record_latency(&self, latency: Duration) {
+    pub fn record_latency(&self, latency: Duration, now_ms: u64) {
+        if self.responded_ms.load(Relaxed) != now_ms {
+            self.responded_ms.store(now_ms, Relaxed);
+        }
         let before = self.hang_ms.load(Relaxed);
         let doubled = u64::try_from(latency.as_millis() * 2).unwrap_or(u64::MAX);
-        // A fast endpoint writes nothing, which keeps the cache line shared.
+        // A fast endpoint rarely writes, which keeps the cache line shared.
         if before.max(doubled) > HANG_MS_MIN {
             self.hang_ms
                 .store(doubled.max(before - before / 64), Relaxed);
@@ -52,9 +57,11 @@ impl Outlier {
     }
 
     /// Whether a call that was abandoned after `waited` has failed. Impatient clients must not eject an endpoint that is
-    /// always slow.
-    pub fn is_hang(&self, waited: Duration) -> bool {
-        waited >= Duration::from_millis(self.hang_ms.load(Relaxed).max(HANG_MS_MIN))
+    /// always slow, or that has responded to others meanwhile.
+    pub fn is_hang(&self, waited: Duration, now_ms: u64) -> bool {
+        let silent_ms = now_ms.saturating_sub(self.responded_ms.load(Relaxed));
+        waited.as_millis() <= u128::from(silent_ms)
+            && waited >= Duration::from_millis(self.hang_ms.load(Relaxed).max(HANG_MS_MIN))
     }
 
     /// Records a call, and returns whether the endpoint should now be ejected. Calls that end during an ejection do not count.
@@ -121,12 +128,14 @@ mod tests {
     #[test]
     fn a_hang_is_longer_than_recent_responses() {
         let (one, ms) = (Outlier::default(), Duration::from_millis);
-        assert!(!one.is_hang(ms(199)) && one.is_hang(ms(200)));
-        one.record_latency(ms(5000));
-        one.record_latency(ms(1));
-        assert!(!one.is_hang(ms(9000)) && one.is_hang(ms(10_000)));
-        (0..500).for_each(|_| one.record_latency(ms(1)));
-        assert!(one.is_hang(ms(200)));
+        assert!(!one.is_hang(ms(199), 60_000) && one.is_hang(ms(200), 60_000));
+        one.record_latency(ms(5000), 0);
+        one.record_latency(ms(1), 0);
+        assert!(!one.is_hang(ms(9000), 60_000) && one.is_hang(ms(10_000), 60_000));
+        (0..500).for_each(|_| one.record_latency(ms(1), 0));
+        assert!(one.is_hang(ms(200), 60_000));
+        one.record_latency(ms(1), 59_900);
+        assert!(!one.is_hang(ms(200), 60_000));
     }
 
     #[test]

@@ -69,7 +69,7 @@ fn compile_flow(
         mcp_methods: None,
         condition: None,
         is_foreign: false,
-        guards_mcp: guards_mcp(&flow.request, ctx.groups),
+        is_guard: guards_mcp(&flow.request, ctx.groups),
         request: steps(&flow.request, Phase::Request, path, ctx)?,
         response: steps(&flow.response, Phase::Response, path, ctx)?,
         publish: steps(&flow.publish, Phase::MessageRequest, path, ctx)?,

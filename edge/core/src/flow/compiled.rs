@@ -33,8 +33,8 @@ pub struct CompiledFlow {
     pub condition: Option<Condition>,
     /// True for a selector that is unknown, and so never matches.
     pub is_foreign: bool,
-    /// Whether a request step, or a step of a shared group among them, restricts MCP messages.
-    pub guards_mcp: bool,
+    /// Whether a request step, or a step of a shared group among them, restricts MCP messages, which therefore must not skip it.
+    pub is_guard: bool,
     /// Steps before the endpoint is called.
     pub request: Chain,
     /// Steps after the endpoint has responded.

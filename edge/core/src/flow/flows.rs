@@ -36,6 +36,7 @@ pub struct Flows {
     observer: Option<Arc<dyn FlowObserver>>,
     selector_needs: Requirements,
     has_parameters: bool,
+    has_guards: bool,
 }
 
 impl Flows {
@@ -51,6 +52,7 @@ impl Flows {
             .filter_map(|flow| flow.http.as_ref())
             .any(|http| http.path.has_parameters());
         Self {
+            has_guards: flows.iter().any(|flow| flow.is_guard),
             flows: flows.into(),
             mode,
             observer: None,
@@ -77,6 +79,13 @@ impl Flows {
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.flows.is_empty()
+    }
+
+    /// Whether any flow [is a guard](CompiledFlow::is_guard).
+    #[must_use]
+    #[inline]
+    pub fn has_guards(&self) -> bool {
+        self.has_guards
     }
 
     /// How flows are chosen.

@@ -2,7 +2,10 @@
 
 use http::{HeaderName, StatusCode};
 use http_body::Body as _;
-use tidegate_edge_core::{error_keys, outcome::Outcome};
+use tidegate_edge_core::{
+    error_keys,
+    outcome::{GRPC_DEADLINE_EXCEEDED, GRPC_UNIMPLEMENTED, Outcome},
+};
 use tidegate_edge_transport::{
     body::{BodyEnd, BodyError},
     server::Reply,
@@ -90,6 +93,15 @@ impl Class {
     pub(super) fn has_failed(self) -> Option<bool> {
         match self.outcome {
             Outcome::Success | Outcome::ClientError => Some(false),
+            // Any client can cause these, with an unknown method or a short deadline.
+            Outcome::Failed
+                if matches!(
+                    self.error_key,
+                    Some(GRPC_UNIMPLEMENTED | GRPC_DEADLINE_EXCEEDED)
+                ) =>
+            {
+                None
+            }
             Outcome::Failed => Some(true),
             Outcome::Rejected | Outcome::Abandoned => None,
         }

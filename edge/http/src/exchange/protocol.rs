@@ -59,6 +59,14 @@ pub(super) trait Protocol<'s> {
         combined(supplied, computed, Some(transaction))
     }
 
+    /// Returns a copy of the exchange with the request in its other form, if it has one. Guards also select by that.
+    fn alias(&self, _: &Exchange) -> Option<Exchange> {
+        None
+    }
+
+    /// Takes over what a guard has decided on an alias.
+    fn merge_alias(&self, _: &mut Exchange, _: Exchange) {}
+
     /// After the request flows, and once however often [`Protocol::call`] runs.
     fn prepare_call<'a>(
         &'a mut self,

@@ -312,6 +312,7 @@ fn ejection_reads_the_outcome_at_the_end_of_a_response() {
         ),
         (trailers(14), Some("GRPC_UNAVAILABLE")),
         (trailers(5), None),
+        (trailers(12), None),
         (trailers(0), None),
         (message.to_owned(), Some(UPSTREAM_ABORTED)),
     ] {

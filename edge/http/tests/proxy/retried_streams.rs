@@ -20,7 +20,7 @@ use tokio::{net::TcpListener, sync::mpsc};
 use tokio_stream::wrappers::UnboundedReceiverStream;
 
 use crate::{
-    client::{connect, read_head, read_response},
+    client::{connect, read_head, read_response, send},
     edge::Edge,
     http2,
     upstream::{ManualUpstream, Upstream, chunk},
@@ -148,5 +148,30 @@ fn the_first_event_arrives_before_its_stream_ends() {
         write!(server, "{head}\r\n\r\n8\r\ndata:1\n\n\r\n").unwrap();
         assert!(read_head(&mut client).starts_with("HTTP/1.1 200"));
         assert_eq!(chunk(&mut BufReader::new(client)).unwrap(), "data:1\n\n");
+    }
+}
+
+#[test]
+fn a_client_that_stalls_does_not_open_the_circuit() {
+    let upstream = ManualUpstream::bind();
+    let mut definition = api("a", "/", &[&upstream.url()]);
+    definition["failover"] = json!({"enabled": true, "maxRetries": 0, "maxFailures": 1});
+    let edge = Edge::serving(vec![definition]);
+    let (mut client, (server, _)) = (start_call(&edge), upstream.accept());
+    assert_eq!(chunk(&mut BufReader::new(&server)).unwrap(), "first");
+    // The endpoint's timeout for an idle upload.
+    thread::sleep(Duration::from_millis(1100));
+    drop(server);
+    assert!(read_head(&mut client).contains("grpc-status: 14"));
+    let _admitted = (start_call(&edge), upstream.accept());
+}
+
+#[test]
+fn an_ordinary_body_is_repeated_too() {
+    let (closing, echo) = (Upstream::scripted(|_, _| false), Upstream::echo("b"));
+    for definition in repeating(&[&closing.url(), &echo.url()], 60_000) {
+        let edge = Edge::serving(vec![definition]);
+        let response = send(edge.address, "POST", "/", &[], "order");
+        assert!(response.body.ends_with("order"), "{response:?}");
     }
 }

@@ -41,6 +41,8 @@ pub(in crate::exchange) enum AttemptError {
     Upstream(UpstreamError),
     /// The endpoint responded with a redirect, whose target did not respond.
     Redirect(UpstreamError),
+    /// The endpoint did not respond to a request whose client had stopped sending.
+    Stalled(UpstreamError),
     /// No response head came within the time of one attempt.
     Slow,
 }
@@ -50,7 +52,9 @@ impl AttemptError {
         match self {
             AttemptError::NoEndpoint => no_endpoint(),
             AttemptError::Request(failure) => failure,
-            AttemptError::Upstream(error) | AttemptError::Redirect(error) => {
+            AttemptError::Upstream(error)
+            | AttemptError::Redirect(error)
+            | AttemptError::Stalled(error) => {
                 upstream_failure(error, exchange.request.body_limit.as_deref())
             }
             AttemptError::Slow => Box::new(connection_error()),
@@ -62,7 +66,7 @@ impl AttemptError {
         match self {
             Self::NoEndpoint | Self::Request(_) => false,
             Self::Upstream(error) => !error.is_connect_failure(),
-            Self::Redirect(_) | Self::Slow => true,
+            Self::Redirect(_) | Self::Stalled(_) | Self::Slow => true,
         }
     }
 
@@ -71,7 +75,9 @@ impl AttemptError {
         use UpstreamError::{Request, RequestBody, Shed};
         !matches!(
             self,
-            Self::Request(_) | Self::Upstream(Request(_) | RequestBody(_) | Shed(_))
+            Self::Request(_)
+                | Self::Stalled(_)
+                | Self::Upstream(Request(_) | RequestBody(_) | Shed(_))
         )
     }
 }
@@ -224,7 +230,11 @@ async fn within<F: Future + Unpin>(
 /// Records an attempt without a response. One without an `error` was too slow.
 fn fail(error: Option<UpstreamError>, transfer: &mut Transfer<'_>) -> AttemptError {
     let error = error.inspect(|error| transfer.gateway.metrics.upstream_failed(error));
-    let error = error.map_or(AttemptError::Slow, AttemptError::Upstream);
+    let error = match (error, &transfer.recorded) {
+        (Some(error), Some(upload)) if upload.is_stalled() => AttemptError::Stalled(error),
+        (Some(error), _) => AttemptError::Upstream(error),
+        (None, _) => AttemptError::Slow,
+    };
     if let Some(call) = transfer.awaited.take() {
         call.fail(error.is_endpoint_fault());
     }

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tidegate_edge_core::outcome::Outcome;
+use tidegate_edge_core::{clock::now_ms, outcome::Outcome};
 use tidegate_policy::RequestStream;
 
 use crate::{
@@ -61,12 +61,16 @@ impl AwaitedCall {
 
     /// Takes the class of the response head. Returns the call if its body has yet to decide.
     pub(super) fn respond(mut self, head: Class) -> Option<OpenCall> {
+        // A response such as that to an expired deadline counts as if the client had left.
+        head.has_failed()?;
         let call = self.call.take()?;
         if head.outcome != Outcome::Success {
             call.end(head);
             return None;
         }
-        call.endpoint.outlier.record_latency(self.waited());
+        call.endpoint
+            .outlier
+            .record_latency(self.waited(), now_ms());
         Some(call)
     }
 
@@ -93,7 +97,7 @@ impl AwaitedCall {
 impl Drop for AwaitedCall {
     fn drop(&mut self) {
         if let Some(call) = &self.call
-            && call.endpoint.outlier.is_hang(self.waited())
+            && call.endpoint.outlier.is_hang(self.waited(), now_ms())
         {
             call.record(Some(NO_RESPONSE));
         }

@@ -134,7 +134,9 @@ fn describe(error: &AttemptError) -> String {
         AttemptError::NoEndpoint => "no endpoint is alive".to_owned(),
         AttemptError::Request(_) => "the request cannot be sent".to_owned(),
         AttemptError::Slow => "no response head within the slow call duration".to_owned(),
-        AttemptError::Upstream(error) | AttemptError::Redirect(error) => chain(error),
+        AttemptError::Upstream(error)
+        | AttemptError::Redirect(error)
+        | AttemptError::Stalled(error) => chain(error),
     }
 }
 

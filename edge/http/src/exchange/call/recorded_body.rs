@@ -18,13 +18,17 @@ use tidegate_policy::{
     budget::{ApiShares, Permit, Resource, UNCOUNTED_BYTES_MAX},
 };
 
+/// After this time without a frame, an endpoint may have given up on the client.
+const STALL: Duration = Duration::from_secs(1);
+
 /// Dropping it frees the copy, and the last attempt reads on.
 pub(super) struct RecordedBody {
     source: Rc<RefCell<Source>>,
     /// `None` once the body has outgrown its limit or its API's memory.
     copy: RefCell<Option<Recording>>,
-    /// When the attempt began, or last got a frame; `None` while it waits for the client.
-    last_read: Cell<Option<Instant>>,
+    /// When the attempt began, or last got a frame.
+    last_read: Cell<Instant>,
+    waits_for_client: Cell<bool>,
     /// Whether the client's body has failed, which makes the response fail too.
     pub(super) has_failed: Rc<Cell<bool>>,
 }
@@ -83,9 +87,15 @@ impl RecordedBody {
                 shares: shares.clone(),
                 memory: None,
             })),
-            last_read: Cell::default(),
+            last_read: Cell::new(Instant::now()),
+            waits_for_client: Cell::default(),
             has_failed: Rc::default(),
         })
+    }
+
+    /// Whether the attempt has waited long for the client.
+    pub(super) fn is_stalled(&self) -> bool {
+        self.waits_for_client.get() && self.last_read.get().elapsed() >= STALL
     }
 
     /// Returns the whole body for a new attempt, and makes that of the previous one fail. `None` if a part is lost.
@@ -97,7 +107,8 @@ impl RecordedBody {
         }
         source.attempt += 1;
         source.waker.take().into_iter().for_each(Waker::wake);
-        self.last_read.set(Some(Instant::now()));
+        self.last_read.set(Instant::now());
+        self.waits_for_client.set(false);
         Some(Body::stream(Reader {
             attempt: source.attempt,
             chunks: copy.chunks.clone().into_iter(),
@@ -115,9 +126,10 @@ impl RequestStream for RecordedBody {
     }
 
     fn endpoint_wait(&self) -> Duration {
-        self.last_read
-            .get()
-            .map_or(Duration::ZERO, |at| at.elapsed())
+        match self.waits_for_client.get() {
+            true => Duration::ZERO,
+            false => self.last_read.get().elapsed(),
+        }
     }
 }
 
@@ -158,7 +170,10 @@ impl http_body::Body for Reader {
             Poll::Ready(Some(Err(_))) => this.has_failed.set(true),
         }
         if let Some(recorded) = this.recorded.upgrade() {
-            recorded.last_read.set(polled.is_ready().then(Instant::now));
+            recorded.waits_for_client.set(polled.is_pending());
+            if polled.is_ready() {
+                recorded.last_read.set(Instant::now());
+            }
             if let Poll::Ready(Some(Ok(frame))) = &polled {
                 recorded.copy.replace_with(|copy| copy.take()?.with(frame));
             }

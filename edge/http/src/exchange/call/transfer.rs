@@ -188,7 +188,7 @@ impl<'s> Transfer<'s> {
     }
 
     /// Follows a request body that is still arriving, and keeps it while it is within `bytes_max`.
-    pub(super) fn record_request(&mut self, exchange: &Exchange, bytes_max: u64) {
+    pub(in crate::exchange) fn record_request(&mut self, exchange: &Exchange, bytes_max: u64) {
         let request = &exchange.request;
         if request.content.bytes().is_none() && !self.request_body.is_end_stream() {
             let body = limited(
@@ -224,7 +224,9 @@ impl<'s> Transfer<'s> {
         if exchange.request.content.bytes().is_some() {
             return Ok(());
         }
-        let body = std::mem::take(&mut self.request_body);
+        // A protocol reads even a body that looks like a stream.
+        let recorded = self.recorded.take().and_then(|body| body.restart());
+        let body = recorded.unwrap_or_else(|| std::mem::take(&mut self.request_body));
         let limit = exchange.request.body_limit.as_deref();
         let bytes_max = self
             .bytes_max()

@@ -1,18 +1,18 @@
 //! The points at which MCP joins the pipeline.
 
 use http::{
-    HeaderValue,
-    header::{ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS},
+    HeaderValue, Method,
+    header::{ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, CONTENT_TYPE},
 };
 use tidegate_edge_core::analytics::Dimensions;
 use tidegate_model::api::{HTTP_PROXY, MCP, MCP_PROXY};
-use tidegate_policy::{Exchange, Failure};
+use tidegate_policy::{Exchange, Failure, RequestPath};
 
 use super::state::{Handling, Mcp};
 use crate::exchange::{
     call::Transfer,
     failures::Interruption,
-    json_response::respond,
+    json_response::{JSON, respond},
     protocol::{Admitted, EnteredFlows, Pending, Protocol},
 };
 
@@ -52,27 +52,50 @@ impl<'s> Protocol<'s> for Mcp<'s> {
         Ok(())
     }
 
-    /// Completes the access checks, and responds to a message that calls no endpoint.
+    /// Returns the message as a request on the MCP path. It keeps the current headers, which steps may have verified.
+    fn alias(&self, exchange: &Exchange) -> Option<Exchange> {
+        let body = match &self.handling {
+            Handling::CallTool(body) => Some(body),
+            Handling::Forward | Handling::ListTools | Handling::Respond(_) => None,
+            Handling::Plain | Handling::Metadata | Handling::Reject(_) | Handling::Fail(_) => {
+                return None;
+            }
+        };
+        let mut alias = exchange.clone();
+        let (request, context_path) = (&mut alias.request, exchange.request.path.context_path());
+        let path = self.api.tools.as_ref().map_or("/mcp", |tools| &tools.path);
+        let target = [context_path.trim_end_matches('/'), path].concat();
+        request.path = RequestPath::new(target.parse().ok()?, context_path.into());
+        if self.api.tools.is_none() {
+            request.path.add_interpretation("/".to_owned());
+        }
+        if let Some(body) = body {
+            request.method = Method::POST;
+            request.headers.set(CONTENT_TYPE, JSON);
+            request.content.set(body.clone());
+        }
+        Some(alias)
+    }
+
+    /// Keeps the caller and the filters of lists. Changes to the message must not reach a tool's request.
+    fn merge_alias(&self, exchange: &mut Exchange, alias: Exchange) {
+        exchange.adopt_caller(&alias);
+        exchange.ai = alias.ai;
+    }
+
+    /// Responds to a message that calls no endpoint.
     fn prepare_call<'a>(
         &'a mut self,
-        exchange: &'a mut Exchange,
-        transfer: &'a mut Transfer<'s>,
-        entered: &'a EnteredFlows<'_>,
+        _: &'a mut Exchange,
+        _: &'a mut Transfer<'s>,
+        _: &'a EnteredFlows<'_>,
     ) -> Pending<'a, Interruption> {
-        if self.is_plain() {
-            return None;
-        }
-        Some(Box::pin(async move {
-            self.run_skipped_guards(exchange, transfer.services, entered)
-                .await?;
-            match (&self.handling, &self.api.tools) {
-                (Handling::ListTools, Some(tools)) => {
-                    Err(respond(Some(&tools.server.list(&self.message))))
-                }
-                (Handling::Respond(response), _) => Err(respond(response.as_ref())),
-                _ => Ok(()),
-            }
-        }))
+        let response = match (&self.handling, &self.api.tools) {
+            (Handling::ListTools, Some(tools)) => respond(Some(&tools.server.list(&self.message))),
+            (Handling::Respond(response), _) => respond(response.as_ref()),
+            _ => return None,
+        };
+        Some(Box::pin(std::future::ready(Err(response))))
     }
 
     fn leave<'a>(

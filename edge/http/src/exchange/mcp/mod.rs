@@ -1,7 +1,6 @@
 //! The protocol of MCP clients. The format is in `tidegate-mcp`.
 
 mod access;
-mod guards;
 mod hooks;
 mod request;
 mod response;

@@ -21,7 +21,12 @@ impl RequestPipeline<'_> {
         while next < flows.len() {
             let finding =
                 self.query_flows(flows, move |flows, exchange| flows.find(next, exchange));
-            let Some(position) = finding.await? else {
+            let found = finding.await?;
+            if flows.has_guards() {
+                let skipped = next..found.unwrap_or(flows.len());
+                Box::pin(self.enter_guarded(flows, skipped, &entered)).await?;
+            }
+            let Some(position) = found else {
                 break;
             };
             entered.push(position);
@@ -68,6 +73,9 @@ impl RequestPipeline<'_> {
         flows: &Flows,
         chosen: &Selection,
     ) -> Result<(), Interruption> {
+        if flows.has_guards() {
+            return Box::pin(self.enter_guarded(flows, 0..flows.len(), chosen)).await;
+        }
         for position in chosen.iter() {
             self.enter_flow(flows, position).await?;
         }
@@ -75,7 +83,11 @@ impl RequestPipeline<'_> {
     }
 
     /// Runs the request steps of a flow.
-    async fn enter_flow(&mut self, flows: &Flows, position: usize) -> Result<(), Interruption> {
+    pub(super) async fn enter_flow(
+        &mut self,
+        flows: &Flows,
+        position: usize,
+    ) -> Result<(), Interruption> {
         if flows.needs(position).request_content {
             self.transfer.buffer_request(&mut self.exchange).await?;
         }

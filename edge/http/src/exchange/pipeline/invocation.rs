@@ -25,6 +25,18 @@ impl RequestPipeline<'_> {
             respond(exchange, transfer, protocol).await?;
         } else {
             let around = std::mem::take(&mut exchange.interceptors);
+            // Outside all interceptors, so that none takes the time of an upload for the endpoint's.
+            if around.iter().any(|one| one.repeats_request()) {
+                match exchange.request.is_stream() {
+                    true => transfer.record_request(exchange, transfer.bytes_max()),
+                    false => transfer.buffer_request(exchange).await?,
+                }
+            } else if around.iter().any(|one| one.times_endpoint()) {
+                match transfer.route.backend.failover {
+                    Some(_) => transfer.keep_request(exchange).await?,
+                    None => transfer.record_request(exchange, 0),
+                }
+            }
             let before = exchange.response.headers.clone();
             let mut outermost = Layer {
                 around: &around,
@@ -71,13 +83,6 @@ impl Invocation for Layer<'_, '_> {
             let services = stage.as_ref().map_or(services, |stage| &stage.services);
             outermost.around(exchange, services, &mut inner).await
         })
-    }
-
-    fn keep_request<'a>(&'a mut self, exchange: &'a mut Exchange) -> BoxFuture<'a, Called> {
-        match exchange.request.is_stream() {
-            true => Box::pin(self.transfer.keep_request(exchange)),
-            false => Box::pin(self.transfer.buffer_request(exchange)),
-        }
     }
 
     fn request_stream(&self) -> Option<Rc<dyn RequestStream>> {

@@ -49,13 +49,14 @@ fn a_flow_that_selects_the_mcp_path_also_guards_tool_calls() {
         "shared-policy-group-policy",
         &json!({"sharedPolicyGroupId": "g"}),
     );
-    let other = flow("/orders", "EQUALS", &json!([]), &json!([]));
+    let strip = step("transform-headers", &json!({"removeHeaders": ["x-role"]}));
+    let other = flow("/orders", "EQUALS", &json!([strip]), &json!([]));
     let mut failures = Vec::new();
     for selector in [
         json!({"type": "http", "path": "/mcp", "pathOperator": "EQUALS"}),
         json!({"type": "http", "path": "/", "pathOperator": "STARTS_WITH", "methods": ["POST"]}),
         json!({"type": "http", "path": "/", "pathOperator": "STARTS_WITH"}),
-        json!({"type": "condition", "condition": "{#request.pathInfo == '/mcp'}"}),
+        json!({"type": "condition", "condition": "{#request.pathInfo == '/mcp' && #request.headers['x-role'] != null}"}),
     ] {
         for (definition, path, owner, guard) in [
             (&tools, "/ai/mcp", "api", &shared),
@@ -68,7 +69,12 @@ fn a_flow_that_selects_the_mcp_path_also_guards_tool_calls() {
             let edge = serve(definition.clone(), owner, flows);
             for (tool, calls) in [("drop", 0), ("read", 1)] {
                 let before = backend.served();
-                let response = post(&edge, path, &[], &rpc("tools/call", &json!({"name": tool})));
+                let response = post(
+                    &edge,
+                    path,
+                    &[("x-role", "user")],
+                    &rpc("tools/call", &json!({"name": tool})),
+                );
                 let is_denied = parsed(&response)["error"]["code"] == -32602;
                 if backend.served() - before != calls || is_denied != (calls == 0) {
                     failures.push(format!(

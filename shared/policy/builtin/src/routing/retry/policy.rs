@@ -104,6 +104,10 @@ enum Attempt {
 }
 
 impl Interceptor for RetryInterceptor {
+    fn repeats_request(&self) -> bool {
+        true
+    }
+
     fn around<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -111,7 +115,6 @@ impl Interceptor for RetryInterceptor {
         inner: &'a mut dyn Invocation,
     ) -> BoxFuture<'a, Result<(), Box<Failure>>> {
         Box::pin(async move {
-            inner.keep_request(exchange).await?;
             // Each retry starts with the response headers that request steps set.
             let step_headers = exchange.response.headers.clone();
             let mut retries_left = self.retries;

@@ -96,7 +96,7 @@ fn a_condition_may_read_the_body() {
 }
 
 #[test]
-fn the_request_body_is_kept_for_further_calls() {
+fn the_step_leaves_the_request_body_to_the_call() {
     use tidegate_policy::{CompileContext, PolicyKind};
     let config = serde_json::from_value(json!({"condition": "{(false)}"})).unwrap();
     let ctx = CompileContext {
@@ -106,7 +106,7 @@ fn the_request_body_is_kept_for_further_calls() {
         files: None,
     };
     let needs = super::Retry::compile(config, &ctx).unwrap().needs;
-    assert!(needs.request_content && !needs.response_content);
+    assert!(!needs.request_content && !needs.response_content);
 }
 
 #[test]

@@ -1,0 +1,59 @@
+//! Keeps a request from skipping a guard, which is a flow with an access list of its protocol.
+//!
+//! A protocol may replace a request or accept it on several paths, and best-match runs one flow of many. So a guard that
+//! was not chosen still runs, in its turn, if it selects the request's alias. It then works on that copy.
+
+use std::ops::Range;
+
+use tidegate_edge_core::flow::{CompiledFlow, Flows, Selection};
+use tidegate_policy::{Failure, Outcome, Phase};
+
+use super::state::RequestPipeline;
+use crate::exchange::failures::Interruption;
+
+impl RequestPipeline<'_> {
+    /// Runs the request steps of the `chosen` flows and of the guards among `positions`. All are selected before any runs.
+    pub(super) async fn enter_guarded(
+        &mut self,
+        flows: &Flows,
+        positions: Range<usize>,
+        chosen: &Selection,
+    ) -> Result<(), Interruption> {
+        let mut selected = Vec::new();
+        for position in positions {
+            let is_chosen = chosen.iter().any(|chosen| chosen == position);
+            if is_chosen || self.is_guarded_by(&flows.as_slice()[position]).await? {
+                selected.push((position, is_chosen));
+            }
+        }
+        let services = self.transfer.services;
+        for (position, is_chosen) in selected {
+            if is_chosen {
+                self.enter_flow(flows, position).await?;
+            } else if let Some(mut alias) = self.protocol.alias(&self.exchange) {
+                let running = flows.run(position, Phase::Request, &mut alias, services);
+                match running.await {
+                    Outcome::Continue | Outcome::Filter { .. } => {}
+                    Outcome::Respond(response) => return Err(Interruption::Responded(response)),
+                    Outcome::Fail(failure) => return Err(failure.into()),
+                }
+                self.protocol.merge_alias(&mut self.exchange, alias);
+            }
+        }
+        Ok(())
+    }
+
+    async fn is_guarded_by(&self, flow: &CompiledFlow) -> Result<bool, Box<Failure>> {
+        let alias = flow.is_guard.then(|| self.protocol.alias(&self.exchange));
+        let alias = alias
+            .flatten()
+            .filter(|alias| flow.selector_mismatch(alias).is_none());
+        let services = self.transfer.services;
+        Ok(match (alias, &flow.condition) {
+            (Some(mut alias), Some(condition)) => {
+                alias.evaluate_condition(condition, services).await?
+            }
+            (alias, _) => alias.is_some(),
+        })
+    }
+}
