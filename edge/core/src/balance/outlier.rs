@@ -28,6 +28,8 @@ pub struct Outlier {
     hang_ms: AtomicU64,
     /// When the last good response head came.
     responded_ms: AtomicU64,
+    /// When the first call began that has hung since then.
+    hanging_ms: AtomicU64,
 }
 
 impl Outlier {
@@ -62,6 +64,19 @@ impl Outlier {
         let silent_ms = now_ms.saturating_sub(self.responded_ms.load(Relaxed));
         waited.as_millis() <= u128::from(silent_ms)
             && waited >= Duration::from_millis(self.hang_ms.load(Relaxed).max(HANG_MS_MIN))
+    }
+
+    /// Notes a hang that began at `started_ms`, and returns since when the endpoint has only hung.
+    pub fn record_hang(&self, started_ms: u64) -> u64 {
+        if self.hanging_ms.load(Relaxed) <= self.responded_ms.load(Relaxed) {
+            self.hanging_ms.store(started_ms, Relaxed);
+        }
+        self.hanging_ms.load(Relaxed)
+    }
+
+    /// Whether it has sent a good response head after `time_ms`.
+    pub fn has_responded_since(&self, time_ms: u64) -> bool {
+        self.responded_ms.load(Relaxed) > time_ms
     }
 
     /// Records a call, and returns whether the endpoint should now be ejected. Calls that end during an ejection do not count.

@@ -1,12 +1,15 @@
 //! Ejects the endpoints of one group whose calls fail.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use tidegate_edge_core::{clock::now_ms, endpoint::CompiledGroup};
 use tidegate_model::{ApiId, api::Ejection};
 
 use super::{blueprint::HttpEndpointFactory, compiled::CompiledEndpoint};
+
+/// Hangs that last this long eject an endpoint even if no other has responded meanwhile.
+const SILENCE_MS_MAX: u64 = 10_000;
 
 #[derive(Debug)]
 pub(crate) struct Ejector {
@@ -22,6 +25,46 @@ pub(crate) struct Ejector {
 }
 
 impl Ejector {
+    pub(crate) const NO_RESPONSE: &str = "no response";
+
+    /// Records a call whose client has left after `waited`. A slow route or an unfinished request looks the same on every
+    /// endpoint, so it takes another endpoint that responds to show a hang.
+    pub(crate) fn record_abandoned(
+        &self,
+        endpoint: &CompiledEndpoint,
+        waited: Duration,
+        is_request_open: bool,
+    ) {
+        let (outlier, now_ms) = (&endpoint.outlier, now_ms());
+        if !outlier.is_hang(waited, now_ms) {
+            return;
+        }
+        let waited_ms = u64::try_from(waited.as_millis()).unwrap_or(u64::MAX);
+        // Rounded up, so that the response just before the call does not seem to follow it.
+        let since_ms = outlier.record_hang(now_ms.saturating_sub(waited_ms) + 1);
+        let members = self.members();
+        let do_others_respond = members
+            .iter()
+            .any(|member| member.outlier.has_responded_since(since_ms));
+        let needs_no_others = members.len() == 1 || now_ms >= since_ms + SILENCE_MS_MAX;
+        if do_others_respond || (needs_no_others && !is_request_open) {
+            self.record(endpoint, Some(Self::NO_RESPONSE));
+        } else if !is_request_open {
+            // It counts, but cannot be the failure that ejects.
+            outlier.record(true, &self.rule, now_ms);
+        }
+    }
+
+    /// Returns the endpoints that take over from each other. For a single one, such as a canary, those are the split's.
+    fn members(&self) -> Vec<Arc<CompiledEndpoint>> {
+        let own = self.groups[self.position].endpoints();
+        if own.len() != 1 || !self.split.contains(&self.position) {
+            return own;
+        }
+        let groups = self.split.iter().map(|position| &self.groups[*position]);
+        groups.flat_map(CompiledGroup::endpoints).collect()
+    }
+
     /// Records a call, with the cause of its failure if it has failed.
     pub(crate) fn record(&self, endpoint: &CompiledEndpoint, failure: Option<&'static str>) {
         let now_ms = now_ms();
@@ -32,15 +75,7 @@ impl Ejector {
             return;
         };
         let group = &self.groups[self.position];
-        let mut members = group.endpoints();
-        // The other groups of the split take over from a single endpoint, such as a canary.
-        if members.len() == 1 && self.split.contains(&self.position) {
-            members = self
-                .split
-                .iter()
-                .flat_map(|position| self.groups[*position].endpoints())
-                .collect();
-        }
+        let members = self.members();
         let _serialised = self.lock.lock();
         let outliers = members.iter().map(|member| &member.outlier);
         if let Some(duration_ms) = endpoint.outlier.eject(outliers, &self.rule, cause, now_ms) {

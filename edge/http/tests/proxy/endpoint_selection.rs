@@ -358,3 +358,30 @@ fn a_hang_ejects_although_its_clients_leave_but_an_unfinished_upload_does_not() 
         assert_eq!(live.ejected().len(), usize::from(is_ejected), "{rest}");
     }
 }
+
+#[test]
+fn an_abandoned_call_ejects_only_if_another_endpoint_responds() {
+    let open = "transfer-encoding: chunked\r\n\r\n1\r\nm\r\n";
+    for (rest, does_other_respond) in [("\r\n", false), ("\r\n", true), (open, true)] {
+        let (hanging, other) = (ManualUpstream::bind(), Upstream::echo("b"));
+        let rule = json!({"ejection": {"consecutiveFailures": 1, "duration": 3_600_000}});
+        let edge = Edge::serving(vec![balanced(rule, &[hanging.url(), other.url()])]);
+        let mut client = connect(edge.address);
+        write!(client, "POST /shop HTTP/1.1\r\nhost: a\r\n{rest}").unwrap();
+        let _open = hanging.accept();
+        // The timeout of the client.
+        std::thread::sleep(Duration::from_millis(500));
+        if does_other_respond {
+            assert_eq!(upstream_of(&edge, &[]), "b");
+        }
+        drop(client);
+        edge.wait_for(r#"tidegate_edge_http_requests_total{api="shop",status="4xx"} 1"#);
+        let live = std::sync::Arc::clone(&edge.live);
+        drop(edge);
+        assert_eq!(
+            live.ejected().len(),
+            usize::from(does_other_respond),
+            "{rest}"
+        );
+    }
+}

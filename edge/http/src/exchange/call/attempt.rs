@@ -199,7 +199,7 @@ fn start_body(
         ),
     };
     if let Some(ejector) = ejector {
-        let upload = transfer.request_stream();
+        let upload = transfer.recorded.clone();
         transfer.awaited = Some(AwaitedCall::begin(ejector, &destination.endpoint, upload));
     }
     let body = filter_trailers(body, &parts.headers, destination.target().options().version);
@@ -235,7 +235,12 @@ fn fail(error: Option<UpstreamError>, transfer: &mut Transfer<'_>) -> AttemptErr
         (Some(error), _) => AttemptError::Upstream(error),
         (None, _) => AttemptError::Slow,
     };
-    if let Some(call) = transfer.awaited.take() {
+    // A client that leaves with its request open fails the upload. Dropping that call counts it as abandoned.
+    let is_abandoned = transfer
+        .recorded
+        .as_ref()
+        .is_some_and(|upload| upload.has_failed.get());
+    if let Some(call) = transfer.awaited.take().filter(|_| !is_abandoned) {
         call.fail(error.is_endpoint_fault());
     }
     error

@@ -7,14 +7,12 @@ use std::{
 };
 
 use tidegate_edge_core::{clock::now_ms, outcome::Outcome};
-use tidegate_policy::RequestStream;
 
+use super::recorded_body::RecordedBody;
 use crate::{
     endpoint::{CompiledEndpoint, Ejector},
     exchange::outcome::Class,
 };
-
-const NO_RESPONSE: &str = "no response";
 
 /// A call whose outcome is still open. A long stream must not keep its configuration alive.
 pub(super) struct OpenCall {
@@ -40,14 +38,14 @@ impl OpenCall {
 pub(super) struct AwaitedCall {
     call: Option<OpenCall>,
     started: Instant,
-    upload: Option<Rc<dyn RequestStream>>,
+    upload: Option<Rc<RecordedBody>>,
 }
 
 impl AwaitedCall {
     pub(super) fn begin(
         ejector: &Arc<Ejector>,
         endpoint: &Arc<CompiledEndpoint>,
-        upload: Option<Rc<dyn RequestStream>>,
+        upload: Option<Rc<RecordedBody>>,
     ) -> Box<Self> {
         Box::new(Self {
             call: Some(OpenCall {
@@ -70,14 +68,14 @@ impl AwaitedCall {
         }
         call.endpoint
             .outlier
-            .record_latency(self.waited(), now_ms());
+            .record_latency(self.idle().0, now_ms());
         Some(call)
     }
 
     /// Ends a call that got no response.
     pub(super) fn fail(mut self, is_endpoint_fault: bool) {
         if let Some(call) = self.call.take().filter(|_| is_endpoint_fault) {
-            call.record(Some(NO_RESPONSE));
+            call.record(Some(Ejector::NO_RESPONSE));
         }
     }
 
@@ -88,18 +86,20 @@ impl AwaitedCall {
         }
     }
 
-    fn waited(&self) -> Duration {
-        let upload = self.upload.as_ref();
-        upload.map_or_else(|| self.started.elapsed(), |upload| upload.endpoint_wait())
+    /// Returns the time since the endpoint last got a part of the request, and whether more may follow.
+    fn idle(&self) -> (Duration, bool) {
+        let upload = self.upload.as_deref();
+        upload.map_or_else(|| (self.started.elapsed(), false), RecordedBody::idle)
     }
 }
 
 impl Drop for AwaitedCall {
     fn drop(&mut self) {
         if let Some(call) = &self.call
-            && call.endpoint.outlier.is_hang(self.waited(), now_ms())
+            && let Some(ejector) = call.ejector.upgrade()
         {
-            call.record(Some(NO_RESPONSE));
+            let (waited, is_request_open) = self.idle();
+            ejector.record_abandoned(&call.endpoint, waited, is_request_open);
         }
     }
 }

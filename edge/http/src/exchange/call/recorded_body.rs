@@ -93,6 +93,11 @@ impl RecordedBody {
         })
     }
 
+    /// Returns the time since the last frame, and whether the client may send more.
+    pub(super) fn idle(&self) -> (Duration, bool) {
+        (self.last_read.get().elapsed(), self.waits_for_client.get())
+    }
+
     /// Whether the attempt has waited long for the client.
     pub(super) fn is_stalled(&self) -> bool {
         self.waits_for_client.get() && self.last_read.get().elapsed() >= STALL
@@ -169,7 +174,7 @@ impl http_body::Body for Reader {
             Poll::Ready(Some(Ok(frame))) => source.has_ended = frame.is_trailers(),
             Poll::Ready(Some(Err(_))) => this.has_failed.set(true),
         }
-        if let Some(recorded) = this.recorded.upgrade() {
+        if let Some(recorded) = this.recorded.upgrade().filter(|_| !this.has_failed.get()) {
             recorded.waits_for_client.set(polled.is_pending());
             if polled.is_ready() {
                 recorded.last_read.set(Instant::now());
