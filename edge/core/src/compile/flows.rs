@@ -8,7 +8,7 @@ use tidegate_policies::{
     StepWrapper, compile_wrapped_steps, find,
     routing::shared_policy_group::{NoGroups, PolicyGroups},
 };
-use tidegate_policy::{ApiTypes, Chain, CompileContext, Phase};
+use tidegate_policy::{Chain, CompileContext, Phase, Protection};
 
 use super::{
     files::NodeFiles,
@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     flow::{
-        ChannelSelector, CompiledFlow, FlowMode, Flows, HttpSelector, MatchMode, Methods,
+        ChannelSelector, CompiledFlow, FlowMode, Flows, Guard, HttpSelector, MatchMode, Methods,
         PathPattern,
     },
     trace::{FlowRecorder, Recorder, StepRecorder},
@@ -69,7 +69,7 @@ fn compile_flow(
         mcp_methods: None,
         condition: None,
         is_foreign: false,
-        is_guard: guards_mcp(&flow.request, ctx.groups),
+        guard: guard(&flow.request, ctx.groups),
         request: steps(&flow.request, Phase::Request, path, ctx)?,
         response: steps(&flow.response, Phase::Response, path, ctx)?,
         publish: steps(&flow.publish, Phase::MessageRequest, path, ctx)?,
@@ -114,17 +114,22 @@ fn compile_flow(
     Ok(compiled)
 }
 
-fn guards_mcp(steps: &[Step], groups: &dyn PolicyGroups) -> bool {
-    let mut enabled = steps.iter().filter(|step| step.enabled);
-    enabled.any(|step| match step.shared_policy_group() {
-        Some(reference) => groups
-            .find(reference)
-            .is_some_and(|group| guards_mcp(&group.steps, &NoGroups)),
-        None => find(&step.policy).is_some_and(|policy| {
-            let declared = policy.declaration();
-            declared.api_types == ApiTypes::Mcp && declared.protection.is_protective()
-        }),
-    })
+fn guard(steps: &[Step], groups: &dyn PolicyGroups) -> Option<Guard> {
+    let enabled = steps.iter().filter(|step| step.enabled);
+    let guards = enabled.filter_map(|step| {
+        if let Some(reference) = step.shared_policy_group() {
+            return guard(&groups.find(reference)?.steps, &NoGroups);
+        }
+        let declared = find(&step.policy)?.declaration();
+        match declared.protection {
+            _ if declared.restricts_mcp() => Some(Guard::Messages),
+            Protection::None | Protection::Validation => None,
+            Protection::Access | Protection::Limit | Protection::Custom | Protection::Routing => {
+                Some(Guard::Requests)
+            }
+        }
+    });
+    guards.max()
 }
 
 /// Compiles the selector at `path`, whose `field` has the pattern.

@@ -18,6 +18,15 @@ pub struct HttpSelector {
     pub methods: Methods,
 }
 
+/// How a flow protects its API, in ascending order of reach.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Guard {
+    /// It can deny or limit requests.
+    Requests,
+    /// It has an access list of MCP messages.
+    Messages,
+}
+
 /// One enabled flow, compiled.
 #[derive(Debug)]
 pub struct CompiledFlow {
@@ -33,8 +42,8 @@ pub struct CompiledFlow {
     pub condition: Option<Condition>,
     /// True for a selector that is unknown, and so never matches.
     pub is_foreign: bool,
-    /// Whether a request step, or a step of a shared group among them, restricts MCP messages, which therefore must not skip it.
-    pub is_guard: bool,
+    /// Present if its request steps, with those of shared groups, may decide who is served.
+    pub guard: Option<Guard>,
     /// Steps before the endpoint is called.
     pub request: Chain,
     /// Steps after the endpoint has responded.
@@ -46,6 +55,22 @@ pub struct CompiledFlow {
 }
 
 impl CompiledFlow {
+    /// Whether a request that has not entered the flow must still pass it, if the flow selects another form of that request.
+    #[must_use]
+    pub fn guards_alias_of(&self, exchange: &Exchange, is_best_match: bool) -> bool {
+        match (self.guard, &self.http) {
+            (None, _) => false,
+            (Some(Guard::Messages), _) => true,
+            (Some(Guard::Requests), Some(http)) if !fits_any(&http.path, exchange) => true,
+            // Its HTTP methods, a flow that fits better and a condition on tool calls all mean the tool's own request.
+            (Some(Guard::Requests), _) => {
+                !is_best_match
+                    && self.mcp_methods.is_none()
+                    && self.selector_mismatch(exchange).is_none()
+            }
+        }
+    }
+
     /// Returns why a flow that was not selected does not match, without evaluating its condition again. `None` leaves
     /// its condition, or a flow that fits better.
     #[must_use]

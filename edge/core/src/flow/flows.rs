@@ -52,7 +52,7 @@ impl Flows {
             .filter_map(|flow| flow.http.as_ref())
             .any(|http| http.path.has_parameters());
         Self {
-            has_guards: flows.iter().any(|flow| flow.is_guard),
+            has_guards: flows.iter().any(|flow| flow.guard.is_some()),
             flows: flows.into(),
             mode,
             observer: None,
@@ -81,7 +81,7 @@ impl Flows {
         self.flows.is_empty()
     }
 
-    /// Whether any flow [is a guard](CompiledFlow::is_guard).
+    /// Whether any flow [is a guard](CompiledFlow::guard).
     #[must_use]
     #[inline]
     pub fn has_guards(&self) -> bool {

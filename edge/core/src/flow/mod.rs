@@ -14,7 +14,7 @@ mod tests;
 pub(crate) use self::flows::FlowObserver;
 pub use self::{
     channel::ChannelSelector,
-    compiled::{CompiledFlow, HttpSelector},
+    compiled::{CompiledFlow, Guard, HttpSelector},
     flows::{FlowMode, Flows},
     methods::Methods,
     path_pattern::{MatchMode, PathPattern},

@@ -59,7 +59,7 @@ struct TracedStep {
 impl TracedStep {
     async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
         let condition = self.condition.as_ref().map(|condition| {
-            let result = condition.evaluate(exchange);
+            let result = exchange.decide(condition);
             result.map_err(|error| error.to_string())
         });
         let is_skipped = matches!(condition, Some(Ok(false) | Err(_)));

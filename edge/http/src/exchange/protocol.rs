@@ -59,6 +59,11 @@ pub(super) trait Protocol<'s> {
         combined(supplied, computed, Some(transaction))
     }
 
+    /// Whether [`Protocol::alias`] may return one.
+    fn has_alias(&self) -> bool {
+        false
+    }
+
     /// Returns a copy of the exchange with the request in its other form, if it has one. Guards also select by that.
     fn alias(&self, _: &Exchange) -> Option<Exchange> {
         None

@@ -19,6 +19,13 @@ pub struct Declaration {
     pub caller: CallerUse,
 }
 
+impl Declaration {
+    /// Returns whether the policy decides which MCP messages a caller may send.
+    pub fn restricts_mcp(&self) -> bool {
+        self.api_types == ApiTypes::Mcp && self.protection.is_protective()
+    }
+}
+
 /// A set of APIs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApiTypes {

@@ -1,18 +1,19 @@
 //! The points at which MCP joins the pipeline.
 
 use http::{
-    HeaderValue, Method,
-    header::{ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, CONTENT_TYPE},
+    HeaderValue,
+    header::{ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS},
 };
 use tidegate_edge_core::analytics::Dimensions;
+use tidegate_expression::Value;
 use tidegate_model::api::{HTTP_PROXY, MCP, MCP_PROXY};
-use tidegate_policy::{Exchange, Failure, RequestPath};
+use tidegate_policy::{Exchange, Failure};
 
 use super::state::{Handling, Mcp};
 use crate::exchange::{
     call::Transfer,
     failures::Interruption,
-    json_response::{JSON, respond},
+    json_response::respond,
     protocol::{Admitted, EnteredFlows, Pending, Protocol},
 };
 
@@ -52,35 +53,31 @@ impl<'s> Protocol<'s> for Mcp<'s> {
         Ok(())
     }
 
-    /// Returns the message as a request on the MCP path. It keeps the current headers, which steps may have verified.
-    fn alias(&self, exchange: &Exchange) -> Option<Exchange> {
-        let body = match &self.handling {
-            Handling::CallTool(body) => Some(body),
-            Handling::Forward | Handling::ListTools | Handling::Respond(_) => None,
-            Handling::Plain | Handling::Metadata | Handling::Reject(_) | Handling::Fail(_) => {
-                return None;
-            }
-        };
-        let mut alias = exchange.clone();
-        let (request, context_path) = (&mut alias.request, exchange.request.path.context_path());
-        let path = self.api.tools.as_ref().map_or("/mcp", |tools| &tools.path);
-        let target = [context_path.trim_end_matches('/'), path].concat();
-        request.path = RequestPath::new(target.parse().ok()?, context_path.into());
-        if self.api.tools.is_none() {
-            request.path.add_interpretation("/".to_owned());
-        }
-        if let Some(body) = body {
-            request.method = Method::POST;
-            request.headers.set(CONTENT_TYPE, JSON);
-            request.content.set(body.clone());
-        }
-        Some(alias)
+    fn has_alias(&self) -> bool {
+        !self.is_plain()
     }
 
-    /// Keeps the caller and the filters of lists. Changes to the message must not reach a tool's request.
-    fn merge_alias(&self, exchange: &mut Exchange, alias: Exchange) {
+    fn alias(&self, exchange: &Exchange) -> Option<Exchange> {
+        exchange.to_mcp_message()
+    }
+
+    /// Keeps what steps have found and decided. Changes to the message or its route must not reach a tool's request.
+    fn merge_alias(&self, exchange: &mut Exchange, mut alias: Exchange) {
+        for name in [
+            "request.endpoint",
+            "request.endpoint.override",
+            "request.method",
+        ] {
+            if alias.attributes.get_platform(name).is_some() {
+                let own = exchange.attributes.get_platform(name).cloned();
+                alias
+                    .attributes
+                    .set_platform(name, own.unwrap_or(Value::Null));
+            }
+        }
         exchange.adopt_caller(&alias);
-        exchange.ai = alias.ai;
+        (exchange.ai, exchange.attributes) = (alias.ai, alias.attributes);
+        (exchange.invoker, exchange.response) = (alias.invoker, alias.response);
     }
 
     /// Responds to a message that calls no endpoint.

@@ -89,11 +89,25 @@ impl Mcp<'_> {
         if let Some(tool) = call.message.tool() {
             exchange.attributes.set_platform("mcp.tool", tool);
         }
-        call.is_local = !matches!(self.handling, Handling::Forward | Handling::CallTool(_));
+        call.is_local = !matches!(self.handling, Handling::Forward | Handling::CallTool);
+        if !call.is_local || matches!(self.handling, Handling::ListTools | Handling::Respond(_)) {
+            call.path = self.mcp_path(exchange.request.path.context_path());
+        }
         self.message = Arc::clone(&call.message);
         exchange.ai = Some(Box::new(AiCall::Mcp(call)));
         transfer.reads_response = true;
         Ok(())
+    }
+
+    /// Returns the path of all messages, however the client has spelt it.
+    fn mcp_path(&self, context_path: &str) -> Option<RequestPath> {
+        let below = self.api.tools.as_ref().map_or("/mcp", |tools| &tools.path);
+        let target = [context_path.trim_end_matches('/'), below].concat();
+        let mut path = RequestPath::new(target.parse().ok()?, context_path.into());
+        if self.api.tools.is_none() {
+            path.add_interpretation("/".to_owned());
+        }
+        Some(path)
     }
 
     async fn read_message(
@@ -148,7 +162,8 @@ impl Mcp<'_> {
                 const INVALID: &str = "The arguments give no valid request to this API";
                 self.replace_request(request, http, tools, transfer)
                     .ok_or_else(|| RpcError::new(200, RpcError::INVALID_PARAMS, INVALID))?;
-                Handling::CallTool(original)
+                call.replaced_body = Some(original);
+                Handling::CallTool
             }
         })
     }

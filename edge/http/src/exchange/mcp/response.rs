@@ -39,7 +39,7 @@ impl Mcp<'_> {
             .and_then(|error| error.key.as_deref());
         let is_allowed = self.is_admitted && key != Some(mcp_acl::DENIED);
         match (&self.handling, &self.api.tools) {
-            (Handling::CallTool(_), Some(tools)) if is_allowed => {
+            (Handling::CallTool, Some(tools)) if is_allowed => {
                 self.wrap_result(tools, exchange, transfer).await?;
                 self.has_result = true;
             }

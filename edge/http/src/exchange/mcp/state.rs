@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use serde_json::Value;
 use tidegate_mcp::{Message, RpcError};
 use tidegate_policy::Failure;
@@ -30,8 +29,8 @@ pub(super) enum Handling {
     Plain,
     /// It goes to the MCP server.
     Forward,
-    /// It has been replaced by the HTTP request of its tool. This was its body.
-    CallTool(Bytes),
+    /// It has been replaced by the HTTP request of its tool.
+    CallTool,
     /// The edge sends the metadata of OAuth.
     Metadata,
     /// The edge lists the tools.

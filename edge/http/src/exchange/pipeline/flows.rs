@@ -22,7 +22,7 @@ impl RequestPipeline<'_> {
             let finding =
                 self.query_flows(flows, move |flows, exchange| flows.find(next, exchange));
             let found = finding.await?;
-            if flows.has_guards() {
+            if flows.has_guards() && self.protocol.has_alias() {
                 let skipped = next..found.unwrap_or(flows.len());
                 Box::pin(self.enter_guarded(flows, skipped, &entered)).await?;
             }
@@ -73,7 +73,7 @@ impl RequestPipeline<'_> {
         flows: &Flows,
         chosen: &Selection,
     ) -> Result<(), Interruption> {
-        if flows.has_guards() {
+        if flows.has_guards() && self.protocol.has_alias() {
             return Box::pin(self.enter_guarded(flows, 0..flows.len(), chosen)).await;
         }
         for position in chosen.iter() {

@@ -1,11 +1,11 @@
-//! Keeps a request from skipping a guard, which is a flow with an access list of its protocol.
+//! Keeps a request from skipping a guard, which is a flow that may decide who is served.
 //!
 //! A protocol may replace a request or accept it on several paths, and best-match runs one flow of many. So a guard that
 //! was not chosen still runs, in its turn, if it selects the request's alias. It then works on that copy.
 
 use std::ops::Range;
 
-use tidegate_edge_core::flow::{CompiledFlow, Flows, Selection};
+use tidegate_edge_core::flow::{FlowMode, Flows, Selection};
 use tidegate_policy::{Failure, Outcome, Phase};
 
 use super::state::RequestPipeline;
@@ -22,7 +22,7 @@ impl RequestPipeline<'_> {
         let mut selected = Vec::new();
         for position in positions {
             let is_chosen = chosen.iter().any(|chosen| chosen == position);
-            if is_chosen || self.is_guarded_by(&flows.as_slice()[position]).await? {
+            if is_chosen || self.is_guarded_by(flows, position).await? {
                 selected.push((position, is_chosen));
             }
         }
@@ -43,8 +43,10 @@ impl RequestPipeline<'_> {
         Ok(())
     }
 
-    async fn is_guarded_by(&self, flow: &CompiledFlow) -> Result<bool, Box<Failure>> {
-        let alias = flow.is_guard.then(|| self.protocol.alias(&self.exchange));
+    async fn is_guarded_by(&self, flows: &Flows, position: usize) -> Result<bool, Box<Failure>> {
+        let flow = &flows.as_slice()[position];
+        let applies = flow.guards_alias_of(&self.exchange, flows.mode() == FlowMode::BestMatch);
+        let alias = applies.then(|| self.protocol.alias(&self.exchange));
         let alias = alias
             .flatten()
             .filter(|alias| flow.selector_mismatch(alias).is_none());

@@ -37,13 +37,18 @@ fn serve(mut definition: Value, owner: &str, flows: Value) -> Edge {
     Edge::start(&configuration)
 }
 
+fn tools_api(target: &str) -> Value {
+    let tool = |name| json!({"toolDefinition": {"name": name}, "gatewayMapping": {"http": {"method": "GET", "path": "/orders"}}});
+    let mut tools = api("api", "/ai", &[target]);
+    tools["listeners"][0]["entrypoints"] =
+        json!([{"type": "mcp", "configuration": {"tools": [tool("read"), tool("drop")]}}]);
+    tools
+}
+
 #[test]
 fn a_flow_that_selects_the_mcp_path_also_guards_tool_calls() {
     let backend = responding(200, "{}");
-    let tool = |name| json!({"toolDefinition": {"name": name}, "gatewayMapping": {"http": {"method": "GET", "path": "/orders"}}});
-    let mut tools = api("api", "/ai", &[&backend.url()]);
-    tools["listeners"][0]["entrypoints"] =
-        json!([{"type": "mcp", "configuration": {"tools": [tool("read"), tool("drop")]}}]);
+    let tools = tools_api(&backend.url());
     let server = typed_api("mcp-proxy", &[&backend.url()]);
     let shared = step(
         "shared-policy-group-policy",
@@ -86,4 +91,44 @@ fn a_flow_that_selects_the_mcp_path_also_guards_tool_calls() {
         }
     }
     assert_eq!(failures, [""; 0]);
+}
+
+#[test]
+fn conditions_of_access_lists_and_other_guards_of_the_mcp_path_apply_to_tool_calls() {
+    let backend = responding(200, "{}");
+    let when = |mut step: Value, condition: &str| {
+        step["condition"] = json!(condition);
+        step
+    };
+    let shared = step(
+        "shared-policy-group-policy",
+        &json!({"sharedPolicyGroupId": "g"}),
+    );
+    let deny = step(
+        "policy-interrupt",
+        &json!({"errorKey": "NO", "message": "no"}),
+    );
+    let is_post = "{#request.method == 'POST'}";
+    for (path, guard, calls) in [
+        ("/", when(acl("read"), "{#request.pathInfo == '/mcp'}"), 0),
+        ("/", when(shared, is_post), 0),
+        ("/mcp", deny.clone(), 0),
+        ("/mcp", step("mock", &json!({"status": "403"})), 0),
+        // These are meant for other requests than the tool's.
+        ("/admin", deny.clone(), 1),
+        ("/orders", when(deny, is_post), 1),
+    ] {
+        let flows = json!([flow(path, "STARTS_WITH", &json!([guard]), &json!([]))]);
+        let (edge, before) = (
+            serve(tools_api(&backend.url()), "api", flows),
+            backend.served(),
+        );
+        post(
+            &edge,
+            "/ai/mcp",
+            &[],
+            &rpc("tools/call", &json!({"name": "drop"})),
+        );
+        assert_eq!(backend.served() - before, calls, "{path} {guard}");
+    }
 }

@@ -14,6 +14,8 @@ use crate::{
 pub struct Condition {
     template: Template,
     path: Option<Arc<str>>,
+    /// Whether it decides on an access list, and so must be evaluated on every form of a request.
+    pub guards_access: bool,
 }
 
 impl Condition {
@@ -47,6 +49,7 @@ impl Condition {
         Self {
             template,
             path: None,
+            guards_access: false,
         }
     }
 

@@ -127,7 +127,7 @@ fn compile_step(
     let Some(policy) = find(&step.policy) else {
         return Err(unknown_policy(step, path));
     };
-    let condition = condition_of(step, path)?;
+    let condition = condition_around(std::slice::from_ref(step), step, path)?;
     let location = format!("{path}.configuration");
     let configuration = normalized(&step.configuration)
         .map_err(|reason| Violation::new(location.as_str(), reason, "an object"))?;
@@ -197,7 +197,7 @@ fn compile_group(
             group.name
         )));
     }
-    let condition = condition_of(step, path)?;
+    let condition = condition_around(&group.steps, step, path)?;
     let group_wrapper = wrapper.map(|outer| GroupStepWrapper { outer, path });
     let group_wrapper = group_wrapper
         .as_ref()
@@ -255,6 +255,21 @@ fn with_message_condition(
             policy: Group::compiled(Chain::new(vec![compiled])),
         },
     })
+}
+
+/// Compiles the condition of `step`, which decides whether the steps `inner` run.
+fn condition_around(
+    inner: &[Step],
+    step: &Step,
+    path: &str,
+) -> Result<Option<Condition>, Violation> {
+    let mut condition = condition_of(step, path)?;
+    if let Some(condition) = &mut condition {
+        let enabled = inner.iter().filter(|step| step.enabled);
+        let mut policies = enabled.filter_map(|step| find(&step.policy));
+        condition.guards_access = policies.any(|policy| policy.declaration().restricts_mcp());
+    }
+    Ok(condition)
 }
 
 fn condition_of(step: &Step, path: &str) -> Result<Option<Condition>, Violation> {

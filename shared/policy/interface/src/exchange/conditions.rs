@@ -40,10 +40,28 @@ impl Exchange {
     /// it has a path.
     #[must_use]
     pub fn holds(&self, condition: &Condition) -> bool {
-        condition.evaluate(self).unwrap_or_else(|error| {
+        self.decide(condition).unwrap_or_else(|error| {
             self.record_failed_condition(condition, error);
             false
         })
+    }
+
+    /// Evaluates a condition. That of an access list also holds if it does for the MCP message behind the request.
+    ///
+    /// # Errors
+    /// As [`Condition::evaluate`].
+    #[inline]
+    pub fn decide(&self, condition: &Condition) -> Result<bool, EvalError> {
+        if condition.guards_access && self.holds_for_message(condition) {
+            return Ok(true);
+        }
+        condition.evaluate(self)
+    }
+
+    #[cold]
+    fn holds_for_message(&self, condition: &Condition) -> bool {
+        self.to_mcp_message()
+            .is_some_and(|message| condition.holds(&message))
     }
 
     /// Records that a condition has failed to evaluate, if it has a path.
