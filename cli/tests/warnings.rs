@@ -186,3 +186,33 @@ fn the_manifests_of_the_manual_pass_strict_lint() -> anyhow::Result<()> {
     assert!(count > 20 && failures.is_empty(), "{count}: {failures}");
     Ok(())
 }
+
+#[test]
+fn lint_reports_what_a_node_or_an_edge_would_reject() -> anyhow::Result<()> {
+    let manifest = |kind: &str, name: &str, spec: &str| {
+        format!(
+            "{{apiVersion: tidegate/v1, kind: {kind}, metadata: {{name: {name}}}, spec: {{{spec}}}}}"
+        )
+    };
+    let sampling = "  analytics: {messageSampling: {value: P1}}\n";
+    for (file, expected) in [
+        (
+            manifest("Application", &"a".repeat(129), ""),
+            "at most 128 characters",
+        ),
+        (
+            manifest(
+                "Certificate",
+                "a",
+                "certificate: '-----BEGIN CERTIFICATE-----', key: '-----BEGIN PRIVATE KEY-----'",
+            ),
+            "certificate: ",
+        ),
+        (api("Shop", "/shop", sampling), "a duration such as PT1S"),
+    ] {
+        assert_eq!(lint(&file, &[])?.0, Some(0), "{file}");
+        let (code, text) = lint(&file, &["--strict"])?;
+        assert!(code == Some(1) && text.contains(expected), "{text}");
+    }
+    Ok(())
+}

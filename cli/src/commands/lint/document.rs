@@ -1,12 +1,15 @@
 //! Checks one document by itself.
 
 use serde_json::Value;
+use tidegate_certificate::KeyPair;
 use tidegate_check::Checked;
 use tidegate_model::{
-    Api, Asset, Notice, Violation,
+    Api, ApplicationDocument, Asset, Notice, Violation,
+    certificate::{CERTIFICATE, Certificate, Source},
     declared_kinds::DECLARED_KINDS,
     deployed_part::{deployed_part, map_to_draft},
     document::{ApiDocument, AssetDocument, Manifest, SourceDocument, unsupported},
+    limits,
 };
 
 use crate::commands::kinds::KINDS;
@@ -26,11 +29,12 @@ pub(super) fn check(document: &SourceDocument) -> Findings {
         SourceDocument::Asset(asset) => check_asset(asset),
         SourceDocument::Manifest(manifest) => Findings {
             violations: check_manifest(manifest),
+            undeployable: Vec::from_iter(unusable_certificate(manifest)),
             ..Findings::default()
         },
         SourceDocument::Application(application) => Findings {
             notices: application.notices.clone(),
-            undeployable: Vec::from_iter(tidegate_check::client_certificate_violation(application)),
+            undeployable: unusable_application(application),
             ..Findings::default()
         },
         SourceDocument::Subscription(subscription) => Findings {
@@ -87,6 +91,50 @@ fn check_manifest(manifest: &Manifest) -> Vec<Violation> {
         Some(kind) => kind.read(manifest).err().unwrap_or_default(),
         None => vec![manifest.unsupported()],
     }
+}
+
+/// A sealed key can only be checked by its cluster.
+fn unusable_certificate(manifest: &Manifest) -> Option<Violation> {
+    if manifest.kind != CERTIFICATE.manifest_kind() {
+        return None;
+    }
+    let certificate = Certificate::read(&CERTIFICATE.read(manifest).ok()?.canonical).ok()?;
+    let Source::Uploaded { chain, key } = &certificate.source else {
+        return None;
+    };
+    if tidegate_sealing::is_sealed(key.expose()) {
+        return None;
+    }
+    match KeyPair::parse(chain.expose(), key.expose()) {
+        Err(error) => Some(Violation::new(error.field(), "", error.to_string())),
+        Ok(pair) => {
+            let host = certificate.hosts.iter().find(|host| !pair.covers(host))?;
+            Some(Violation::new("hosts", host, "a name of the certificate"))
+        }
+    }
+}
+
+fn unusable_application(application: &ApplicationDocument) -> Vec<Violation> {
+    let fields = [
+        ("name", application.name.as_str(), limits::APPLICATION_NAME),
+        (
+            "description",
+            &application.description,
+            limits::APPLICATION_DESCRIPTION,
+        ),
+        (
+            "clientId",
+            application.client_id.as_deref().unwrap_or_default(),
+            limits::CLIENT_ID,
+        ),
+    ];
+    let too_long = fields
+        .into_iter()
+        .filter(|(_, text, max)| text.chars().count() > *max);
+    too_long
+        .map(|(path, text, max)| Violation::new(path, text, format!("at most {max} characters")))
+        .chain(tidegate_check::client_certificate_violation(application))
+        .collect()
 }
 
 fn check_asset(document: &AssetDocument) -> Findings {

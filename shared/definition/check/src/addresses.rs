@@ -4,6 +4,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use jiff::{Span, SpanRelativeTo};
 use serde_json::Value;
 use tidegate_model::{
     Notice, NoticeCode,
@@ -80,6 +81,7 @@ pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
         }
     }
     checker.channels();
+    checker.sampling();
     notices.append(&mut checker.notices);
 }
 
@@ -234,21 +236,40 @@ impl Checker<'_> {
     }
 
     fn discovery(&mut self, group: &EndpointGroup, path: &str) {
-        let Some(Ok(discovery)) = group.discovery().map(Service::discovery) else {
+        let Some((service, Ok(discovery))) = group
+            .discovery()
+            .map(|service| (service, service.discovery()))
+        else {
             return;
         };
-        let field = |name: &str| format!("{path}.services.discovery.configuration.{name}");
+        let path = format!("{path}.services.discovery.configuration");
+        let field = |name: &str| format!("{path}.{name}");
+        let mut server = |url: &str, ssl| {
+            self.value(url, &field("url"), HTTP_URL);
+            self.stores(ssl, &service.configuration, &path);
+        };
         match &discovery.source {
-            DiscoverySource::Consul(consul) => self.value(&consul.url, &field("url"), HTTP_URL),
-            DiscoverySource::Kubernetes(cluster) => {
-                self.value(&cluster.url, &field("url"), HTTP_URL)
-            }
+            DiscoverySource::Consul(consul) => server(&consul.url, &consul.ssl),
+            DiscoverySource::Kubernetes(cluster) => server(&cluster.url, &cluster.ssl),
             DiscoverySource::Dns(dns) => {
                 self.value(&dns.name, &field("name"), HOST);
                 for (index, server) in dns.servers.iter().enumerate() {
                     self.value(server, &field(&format!("servers[{index}]")), NAME_SERVER);
                 }
             }
+        }
+    }
+
+    fn sampling(&mut self) {
+        let value = self.api.analytics.message_sampling["value"]
+            .as_str()
+            .unwrap_or_default()
+            .trim();
+        let duration = value
+            .parse::<Span>()
+            .and_then(|span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
+        if value.starts_with('P') && duration.is_err() {
+            self.report("analytics.messageSampling.value", "a duration such as PT1S");
         }
     }
 

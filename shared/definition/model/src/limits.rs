@@ -49,3 +49,9 @@ pub const PAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// Maximum size of a file that has only pages. Their content grows by indentation or escaping.
 pub const PAGE_SOURCE_BYTES_MAX: usize = 3 * PAGE_BYTES_MAX;
+/// Characters in the name of an application.
+pub const APPLICATION_NAME: usize = 128;
+/// Characters in the description of an application.
+pub const APPLICATION_DESCRIPTION: usize = 4096;
+/// Characters in an OAuth client ID.
+pub const CLIENT_ID: usize = 256;

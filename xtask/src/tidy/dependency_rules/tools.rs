@@ -7,6 +7,7 @@ pub(super) const RULES: &[Rule] = &[
         name: "tidegate-cli",
         workspace: &[
             "tidegate-backup",
+            "tidegate-certificate",
             "tidegate-check",
             "tidegate-import",
             "tidegate-input",

@@ -1,15 +1,9 @@
 //! The limits and formats of an application's fields.
 
 use tidegate_control_admin_core::{AdminError, bounded, bounded_name};
-use tidegate_model::Violation;
+use tidegate_model::{Violation, limits};
 use tidegate_state::ApplicationRecord;
 
-/// Maximum name length in characters.
-const NAME_CHARS_MAX: usize = 128;
-/// Maximum description length in characters.
-const DESCRIPTION_CHARS_MAX: usize = 4096;
-/// Maximum length of an OAuth client ID in characters.
-const CLIENT_ID_CHARS_MAX: usize = 256;
 /// Maximum size of a PEM certificate.
 const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
 
@@ -17,9 +11,14 @@ const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
 pub(super) fn validate(record: &ApplicationRecord) -> Result<(), AdminError> {
     let mut violations = Vec::new();
     for checked in [
-        bounded_name("name", &record.name, 1, NAME_CHARS_MAX),
-        bounded("description", &record.description, 0, DESCRIPTION_CHARS_MAX),
-        bounded_name("client_id", &record.client_id, 0, CLIENT_ID_CHARS_MAX),
+        bounded_name("name", &record.name, 1, limits::APPLICATION_NAME),
+        bounded(
+            "description",
+            &record.description,
+            0,
+            limits::APPLICATION_DESCRIPTION,
+        ),
+        bounded_name("client_id", &record.client_id, 0, limits::CLIENT_ID),
     ] {
         if let Err(AdminError::Invalid(found)) = checked {
             violations.extend(found);
