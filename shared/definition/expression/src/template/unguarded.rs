@@ -1,4 +1,4 @@
-//! Finds the headers, claims and other values whose absence makes a condition fail.
+//! Finds the headers, claims and other values whose absence or type makes a condition fail.
 
 use super::split::{self, Piece};
 use crate::syntax::{self, BinaryOp, Expr, ExprKind, UnaryOp};
@@ -10,11 +10,13 @@ const VALUES_MAX: usize = 8;
 /// The names that lead to a value, however they are written: `request`, `headers`, `x-role`.
 type Path = Vec<String>;
 
-/// The values that a condition uses without testing them for null.
+/// The values that a condition uses without testing them.
 #[derive(Debug)]
 pub struct UnguardedValues {
     /// Each as an expression, a container before its entries. Never empty.
     pub values: Vec<String>,
+    /// For each value, a test that holds if the condition can use it.
+    tests: Vec<String>,
     /// The condition without its braces.
     pub expression: String,
 }
@@ -30,22 +32,23 @@ impl UnguardedValues {
         };
         let mut search = Search::default();
         search.visit(&syntax::parse(text, 0).ok()?);
-        (!search.found.is_empty()).then(|| Self {
-            values: search.found,
-            expression: text.to_owned(),
-        })
+        let (values, tests): (Vec<String>, _) = search.found.into_iter().unzip();
+        // A body that is not an object is no missing value.
+        values
+            .iter()
+            .any(|value| !value.ends_with("jsonContent"))
+            .then(|| Self {
+                values,
+                tests,
+                expression: text.to_owned(),
+            })
     }
 
     /// Returns a spelling of the condition that has the value `if_missing` instead of failing.
     pub fn guarded(&self, if_missing: bool) -> String {
-        let guard = if if_missing {
-            " == null || "
-        } else {
-            " != null && "
-        };
         format!(
-            "{{{}{guard}({})}}",
-            self.values.join(guard),
+            "{{({}) ? ({}) : {if_missing}}}",
+            self.tests.join(" && "),
             self.expression
         )
     }
@@ -55,7 +58,9 @@ impl UnguardedValues {
 struct Search {
     /// The values that the enclosing tests have shown to exist.
     present: Vec<Path>,
-    found: Vec<String>,
+    /// Those whose type or format they have tested, as expressions.
+    typed: Vec<String>,
+    found: Vec<(String, String)>,
 }
 
 impl Search {
@@ -63,24 +68,39 @@ impl Search {
         match &expr.kind {
             ExprKind::Property {
                 target, is_safe, ..
-            } => self.operand(target, *is_safe),
+            } => self.container(target, *is_safe, "instanceof T(java.util.Map)"),
             ExprKind::Index {
                 target,
                 index,
                 is_safe,
             } => {
-                self.operand(target, *is_safe);
+                let test = match is_position(index) {
+                    true => format!("instanceof T(java.util.List) && {target}.size() > {index}"),
+                    false => "instanceof T(java.util.Map)".to_owned(),
+                };
+                self.container(target, *is_safe, &test);
                 self.visit(index);
             }
             ExprKind::Call {
                 target,
+                name,
                 arguments,
                 is_safe,
-                ..
             } => {
-                self.operand(target, *is_safe);
+                let test = match name.as_str() {
+                    "get" | "containsKey" => "instanceof T(java.util.Map)",
+                    "size" => "instanceof T(java.util.List)",
+                    _ => "instanceof T(java.lang.String)",
+                };
+                self.container(target, *is_safe, test);
                 arguments.iter().for_each(|argument| self.visit(argument));
             }
+            _ => self.visit_operation(expr),
+        }
+    }
+
+    fn visit_operation(&mut self, expr: &Expr) {
+        match &expr.kind {
             ExprKind::Binary {
                 op: op @ (BinaryOp::And | BinaryOp::Or),
                 left,
@@ -114,6 +134,18 @@ impl Search {
             | ExprKind::Select { target, .. }
             | ExprKind::Project { target, .. } => self.operand(target, false),
             ExprKind::InstanceOf { operand, .. } => self.visit(operand),
+            ExprKind::Static {
+                member,
+                arguments: Some(arguments),
+                ..
+            } if matches!(member.as_str(), "parseInt" | "parseLong") => {
+                for text in arguments.iter().take(1) {
+                    self.operand(text, false);
+                    if path_of(text).is_some_and(|path| is_optional(&path)) {
+                        self.require(text, "matches '-?[0-9]{1,9}'");
+                    }
+                }
+            }
             ExprKind::Function {
                 arguments: items, ..
             }
@@ -126,31 +158,46 @@ impl Search {
         }
     }
 
+    /// The client chooses the types in its body, so a test for null is not enough there.
+    fn container(&mut self, expr: &Expr, accepts_null: bool, type_test: &str) {
+        let is_of_body =
+            path_of(expr).is_some_and(|path| path.get(1).is_some_and(|name| name == "jsonContent"));
+        self.operand(expr, accepts_null || is_of_body);
+        if is_of_body {
+            self.require(expr, type_test);
+        }
+    }
+
     fn operand(&mut self, expr: &Expr, accepts_null: bool) {
         self.visit(expr);
-        let Some(path) = path_of(expr).filter(|_| !accepts_null && self.found.len() < VALUES_MAX)
-        else {
-            return;
-        };
-        let is_optional =
-            matches!(path.as_slice(), [_, map, _, ..] if MAPS.contains(&map.as_str()));
         // Such an access has failed already, or has a value.
         let is_element = matches!(&expr.kind, ExprKind::Index { index, is_safe: false, .. } if is_position(index));
-        if is_optional && !is_element && !self.present.iter().any(|known| known.starts_with(&path))
+        if !accepts_null
+            && !is_element
+            && let Some(path) = path_of(expr)
+            && is_optional(&path)
+            && !self.present.iter().any(|known| known.starts_with(&path))
         {
-            let text = expr.to_string();
-            if !self.found.contains(&text) {
-                self.found.push(text);
+            self.require(expr, "!= null");
+        }
+    }
+
+    fn require(&mut self, expr: &Expr, test: &str) {
+        if self.found.len() < VALUES_MAX {
+            let entry = (expr.to_string(), format!("{expr} {test}"));
+            if !self.typed.contains(&entry.0) && !self.found.contains(&entry) {
+                self.found.push(entry);
             }
         }
     }
 
     /// Searches a part that is only evaluated if `test` has this result.
     fn assuming(&mut self, test: &Expr, result: bool, search: impl FnOnce(&mut Self)) {
-        let before = self.present.len();
+        let (present, typed) = (self.present.len(), self.typed.len());
         self.learn(test, result);
         search(self);
-        self.present.truncate(before);
+        self.present.truncate(present);
+        self.typed.truncate(typed);
     }
 
     fn learn(&mut self, test: &Expr, result: bool) {
@@ -164,6 +211,7 @@ impl Search {
                     self.learn(left, result);
                     self.learn(right, result);
                 }
+                (BinaryOp::Matches, true) => self.typed.push(left.to_string()),
                 (BinaryOp::NotEqual, true) | (BinaryOp::Equal, false)
                     if left.kind == ExprKind::Null || right.kind == ExprKind::Null =>
                 {
@@ -181,7 +229,10 @@ impl Search {
                 self.present
                     .extend(arguments.first().and_then(|key| entry_of(target, key)));
             }
-            ExprKind::InstanceOf { operand, .. } if result => self.present.extend(path_of(operand)),
+            ExprKind::InstanceOf { operand, .. } if result => {
+                self.present.extend(path_of(operand));
+                self.typed.push(operand.to_string());
+            }
             _ => {}
         }
     }
@@ -226,6 +277,10 @@ fn child_of(target: &Expr, name: &str) -> Option<Path> {
     Some(path)
 }
 
+fn is_optional(path: &[String]) -> bool {
+    matches!(path, [_, map, _, ..] if MAPS.contains(&map.as_str()))
+}
+
 fn is_position(index: &Expr) -> bool {
     matches!(index.kind, ExprKind::Integer(_))
 }
@@ -235,12 +290,14 @@ mod tests {
     use super::*;
     use crate::{Condition, Lookup, Scope, Segment, TimeAndRandom, ValueMap};
 
-    /// A request without any header, parameter or attribute.
+    /// A request whose only header, parameter, attribute and field is `text`.
     struct Bare;
 
     impl Scope for Bare {
         fn lookup(&self, _: &str, _: &[Segment]) -> Lookup {
-            Lookup::found(ValueMap::new(), 1)
+            let mut map = ValueMap::new();
+            map.insert("text", "a");
+            Lookup::found(map, 1)
         }
 
         fn time_and_random(&self) -> &dyn TimeAndRandom {
@@ -256,6 +313,9 @@ mod tests {
     fn the_suggested_spellings_replace_the_failure() {
         for source in [
             "{#request.headers['X-Role'][0] != 'admin'}",
+            "{#request.jsonContent.text == null || #request.jsonContent.text.role != 'admin'}",
+            "{#request.jsonContent.items[0].name.startsWith('a')}",
+            "{T(java.lang.Integer).parseInt(#request.headers.get('text')) < 5}",
             "#request.params.debug[0].startsWith('y')",
             "{(!#context.attributes['jwt.claims']['roles'].contains('admin'))}",
             "{#request.headers.get('X') matches 'a.*'}",
@@ -281,6 +341,7 @@ mod tests {
             "{#request.headers['x'] != null && #request.headers['X'][0].isEmpty()}",
             "{#request.params.containsKey('a') ? #request.params.a[0] == '1' : true}",
             "{(#context.attributes['user'] ?: '').isEmpty()}",
+            "{#request.jsonContent.model == 'a'}",
             "true",
         ] {
             assert!(evaluate(source).is_some(), "{source}");
