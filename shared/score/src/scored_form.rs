@@ -4,7 +4,7 @@ use std::{collections::HashMap, ptr};
 
 use serde_json::{Value, json};
 use tidegate_model::{DocumentFormat, ExportInfo, Kind, export, page::PageType};
-use tidegate_policies::secrets::visit_secrets;
+use tidegate_policies::secrets::{mask_user_info, visit_secrets};
 
 /// Not empty, so that rules can tell that a secret is there.
 const MASK: &str = "********";
@@ -55,16 +55,6 @@ fn mask(value: &mut Value, masks: &HashMap<*const Value, &str>) {
         Value::Object(fields) => fields.values_mut().for_each(|field| mask(field, masks)),
         Value::String(text) => mask_user_info(text),
         _ => {}
-    }
-}
-
-fn mask_user_info(text: &mut String) {
-    let Some((scheme, rest)) = text.split_once("://") else {
-        return;
-    };
-    let authority = rest.split(['/', '?', '#', ' ']).next().unwrap_or_default();
-    if let Some(at) = authority.rfind('@') {
-        *text = format!("{scheme}://{MASK}{}", &rest[at..]);
     }
 }
 

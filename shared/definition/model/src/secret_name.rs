@@ -21,7 +21,8 @@ const NAMES: [(SecretName, &[&str]); 3] = [
     ]),
     (SecretName::Certain, &[
         "*accesskey", "*apikey", "*authorization", "*bearer", "*cookie", "*credentials", "*jaasconfig", "*keycontent", "*keypass",
-        "*passphrase*", "*passwd*", "*password*", "*privatekey", "*resolverparameter*", "*secret*", "*storepass", "*token",
+        "*passphrase*", "*passwd*", "*password*", "*privatekey", "*resolverparameter*", "*secret*", "*storepass", "*subscriptionkey",
+        "*token",
     ]),
 ];
 

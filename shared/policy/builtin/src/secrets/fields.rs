@@ -2,7 +2,10 @@
 
 use std::sync::LazyLock;
 
-use tidegate_model::Kind;
+use tidegate_model::{
+    Kind,
+    api::{MQTT5, RABBITMQ, SOLACE},
+};
 
 use super::marks::Marks;
 use crate::resources::find_resource;
@@ -28,9 +31,13 @@ pub(super) fn accepts_secrets(plugin: &str, field: &str) -> bool {
         let name = field.split('.').next().unwrap_or_default();
         return !resource.deferred_fields.contains(&name);
     }
+    // Released definitions of these connectors can have references in each other's fields.
+    let is_broker = |name: &str| [MQTT5, RABBITMQ, SOLACE].contains(&name);
+    let is_for_plugin =
+        |name: &str| name.eq_ignore_ascii_case(plugin) || (is_broker(name) && is_broker(plugin));
     CONFIGURATIONS
         .iter()
-        .any(|(name, marks)| name.eq_ignore_ascii_case(plugin) && accepts(marks, "", field))
+        .any(|(name, marks)| is_for_plugin(name) && accepts(marks, "", field))
 }
 
 /// `marks` are those of the field `parent`.
@@ -57,4 +64,45 @@ fn is_store(name: &str) -> bool {
 pub fn is_store_or_proxy_field(connector: &str, field: &str) -> bool {
     let parent = field.rsplit('.').nth(1).unwrap_or_default();
     (parent == "proxy" || is_store(parent)) && accepts_secrets(connector, field)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_fields_of_released_definitions_accept_references() {
+        let store = "path content password alias keyPassword certPath certContent keyPath keyContent location certificates certificateChain key";
+        let sasl = "username password token tokenUrl clientId clientSecret accessKey secretKey sessionToken saslExtensions.extensionValue";
+        let server = "serverHost serverPort virtualHost url vpnName security.auth.username security.auth.password";
+        let (http, brokers) = (
+            "http-proxy llm-proxy mcp-proxy",
+            "native-kafka kafka mqtt5 rabbitmq solace",
+        );
+        let mut rejected = Vec::new();
+        for (plugins, prefix, fields) in [
+            (
+                http,
+                "",
+                "target headers.value proxy.host proxy.port proxy.username proxy.password",
+            ),
+            (http, "ssl.trustStore.", store),
+            (http, "ssl.keystore.", store),
+            (brokers, "security.ssl.truststore.", store),
+            (brokers, "security.ssl.keyStore.", store),
+            ("native-kafka kafka", "security.sasl.mechanism.", sasl),
+            ("kafka", "", "bootstrapServers security.sasl.saslJaasConfig"),
+            ("mqtt5 rabbitmq solace", "", server),
+        ] {
+            for plugin in plugins.split(' ') {
+                let paths = fields.split(' ').map(|field| format!("{prefix}{field}"));
+                rejected.extend(
+                    paths
+                        .filter(|path| !accepts_secrets(plugin, path))
+                        .map(|path| (plugin, path)),
+                );
+            }
+        }
+        assert!(rejected.is_empty(), "{rejected:?}");
+    }
 }

@@ -12,4 +12,4 @@ mod values;
 pub use fields::is_store_or_proxy_field;
 pub use find::{SecretField, find_secrets};
 pub use marks::is_marked;
-pub use values::{SecretValue, redact_violations, visit_secrets};
+pub use values::{SecretValue, mask_user_info, redact_violations, visit_secrets};

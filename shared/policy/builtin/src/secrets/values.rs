@@ -59,6 +59,9 @@ pub fn redact_violations(kind: Kind, document: &Value, violations: &mut [Violati
     if violations.is_empty() {
         return;
     }
+    for violation in violations.iter_mut() {
+        mask_user_info(&mut violation.value);
+    }
     visit_secrets(kind, document, &mut |secret| {
         if !secret.is_literal() {
             return;
@@ -79,6 +82,17 @@ pub fn redact_violations(kind: Kind, document: &Value, violations: &mut [Violati
             }
         }
     });
+}
+
+/// Masks the user and the password of the first URL in a text.
+pub fn mask_user_info(text: &mut String) {
+    let Some((scheme, rest)) = text.split_once("://") else {
+        return;
+    };
+    let authority = rest.split(['/', '?', '#', ' ']).next().unwrap_or_default();
+    if let Some(at) = authority.rfind('@') {
+        *text = format!("{scheme}://********{}", &rest[at..]);
+    }
 }
 
 /// What is known of the field that holds a value.
@@ -128,9 +142,13 @@ impl Context {
         let is_setting = matches!(text, "true" | "false")
             || text.starts_with("http://")
             || text.starts_with("https://");
+        // Text in place of an object is probably what belongs inside it.
+        let mut inside = self.marks.into_iter().flat_map(|marks| &marks.fields);
+        let replaces_secret = inside.any(|(_, field)| field.secrecy == Secrecy::Secret);
         match self.marked {
             _ if self.is_encrypted => Secrecy::Sensitive,
             _ if text.contains("PRIVATE KEY") => Secrecy::Secret,
+            Secrecy::Public if replaces_secret => self.named.max(Secrecy::Sensitive),
             Secrecy::Public if is_setting => self.named.min(Secrecy::Sensitive),
             Secrecy::Public => self.named,
             marked => marked,
@@ -222,5 +240,24 @@ mod tests {
             });
             assert_eq!(found, [expected]);
         }
+    }
+
+    #[test]
+    fn an_error_shows_no_misplaced_credential() {
+        let endpoint = serde_json::json!({"type": "llm-proxy", "configuration": {"authentication": "Bearer hush"}});
+        let document = serde_json::json!({"endpointGroups": [{"endpoints": [endpoint]}]});
+        let mut violations = [
+            Violation::new(
+                "endpointGroups[0].endpoints[0].configuration.authentication",
+                "\"Bearer hush\"",
+                "an object",
+            ),
+            Violation::new("target", "\"http://user:hush@b?x\"", "a URL"),
+        ];
+        redact_violations(Kind::Api, &document, &mut violations);
+        assert!(
+            !format!("{violations:?}").contains("hush"),
+            "{violations:?}"
+        );
     }
 }
