@@ -10,9 +10,7 @@ use tidegate_model::{
     Api, Asset, AssetKind, Kind, Notice, NoticeCode, Violation,
     access::{Action, Permission},
 };
-use tidegate_state::{
-    AssetKind as StoredKind, EnvironmentId, Op, derived::DerivedIndex as _, op::DeployAsset,
-};
+use tidegate_state::{AssetKind as StoredKind, EnvironmentId, Op, derived::DerivedIndex as _};
 
 use super::{
     deploy::undeployable,
@@ -21,7 +19,7 @@ use super::{
 };
 
 /// Rejects a group whose steps cannot work in an API of the caller's team. Another team's API only causes a warning, so
-/// that it cannot hold up the group.
+/// that it cannot hold up the group. A draft only gets warnings.
 pub struct ExpandedApis;
 
 impl WriteRule for ExpandedApis {
@@ -31,30 +29,47 @@ impl WriteRule for ExpandedApis {
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
         for op in &write.prepared.ops {
-            let Op::DeployAsset(op) = op else { continue };
-            let (kind, asset_kind) = match op.kind() {
+            let (environment, stored_kind, id, document) = match op {
+                Op::DeployAsset(op) => (&op.environment, op.kind(), &op.id, &op.object),
+                Op::PutAsset(op) => (
+                    &op.environment,
+                    op.record.kind(),
+                    &op.record.id,
+                    &op.record.document,
+                ),
+                _ => continue,
+            };
+            let (kind, asset_kind) = match stored_kind {
                 StoredKind::SharedPolicyGroup => {
                     (Kind::SharedPolicyGroup, AssetKind::SharedPolicyGroup)
                 }
                 StoredKind::Organization => (Kind::Organization, AssetKind::Organization),
                 StoredKind::Dictionary | StoredKind::Unspecified => continue,
             };
-            let asset = parse_definition(asset_kind, &definition_of(&op.object)?)?;
+            let (document, is_draft) = (parse(document)?, matches!(op, Op::PutAsset(_)));
+            let asset = parse_definition(
+                asset_kind,
+                if is_draft {
+                    &document
+                } else {
+                    &document["definition"]
+                },
+            )?;
             let mut impact = Impact {
                 write,
-                environment: &op.environment,
-                id: &op.id,
+                environment,
+                id,
                 general: tidegate_policies::validate_asset(&asset).1,
                 found: Verdict::default(),
             };
-            impact.deployed_apis(op, &asset)?;
+            impact.deployed_apis(&asset)?;
             impact.apis_of_the_write(&asset)?;
             let found = impact.found;
-            if !found.undeployable.is_empty() {
+            if !is_draft && !found.undeployable.is_empty() {
                 return Err(undeployable(asset_kind, found.undeployable));
             }
-            for notice in found.notices {
-                write.notices.add(kind, &op.id, notice);
+            for notice in found.into_warnings() {
+                write.notices.add(kind, id, notice);
             }
         }
         Ok(())
@@ -74,7 +89,7 @@ struct Impact<'a, 'w> {
 }
 
 impl Impact<'_, '_> {
-    fn deployed_apis(&mut self, op: &DeployAsset, asset: &Asset) -> Result<(), AdminError> {
+    fn deployed_apis(&mut self, asset: &Asset) -> Result<(), AdminError> {
         let replaced =
             BTreeSet::from_iter(self.write.prepared.ops.iter().filter_map(|op| match op {
                 Op::Deploy(op) => Some(op.api_id.as_str()),
@@ -83,7 +98,7 @@ impl Impact<'_, '_> {
             }));
         let state = self.write.state;
         for (profile, ids) in Profiles::of(state, self.environment)?.0.by_key() {
-            if op.kind() != StoredKind::Organization && !profile.groups.contains(&op.id) {
+            if asset.kind() != AssetKind::Organization && !profile.groups.contains(self.id) {
                 continue;
             }
             let ids = Vec::from_iter(ids.iter().filter(|id| !replaced.contains(id.as_str())));
@@ -114,7 +129,7 @@ impl Impact<'_, '_> {
         };
         for op in &self.write.prepared.ops {
             if let Op::Deploy(op) = op
-                && let Ok(api) = Api::from_canonical(&definition_of(&op.object)?)
+                && let Ok(api) = Api::from_canonical(&parse(&op.object)?["definition"])
             {
                 self.add(asset, &api, 0, check_expanded(&api, shared).shared)?;
             }
@@ -163,8 +178,11 @@ impl Impact<'_, '_> {
         });
         verdict.notices.extend(unprotected(asset, api));
         for mut notice in verdict.into_warnings() {
-            notice.message = format!("in {subject}: {}", notice.message);
-            notice.path.clear();
+            let path = std::mem::take(&mut notice.path);
+            notice.message = match is_readable && !path.is_empty() {
+                true => format!("in {subject}, {path}: {}", notice.message),
+                false => format!("in {subject}: {}", notice.message),
+            };
             self.found.notices.push(notice);
         }
         self.found.undeployable.truncate(FINDINGS_MAX);
@@ -225,9 +243,8 @@ fn unprotected(asset: &Asset, api: &Api) -> Option<Notice> {
     )
 }
 
-fn definition_of(object: &[u8]) -> Result<Value, AdminError> {
-    let mut object: Value = serde_json::from_slice(object).map_err(|error| {
-        AdminError::Internal(format!("a prepared object does not parse: {error}"))
-    })?;
-    Ok(object["definition"].take())
+fn parse(document: &[u8]) -> Result<Value, AdminError> {
+    serde_json::from_slice(document).map_err(|error| {
+        AdminError::Internal(format!("a prepared document does not parse: {error}"))
+    })
 }

@@ -35,6 +35,10 @@ fn a_misplaced_step_blocks_the_api_or_the_group_whichever_comes_last() {
     cluster
         .deploy("ada", &[group("g", "guard", "a"), shop()])
         .unwrap();
+    assert_eq!(
+        codes(cluster.draft("ada", &[access_list()])),
+        ["misplaced-step"]
+    );
     assert_rejected(cluster.deploy("ada", &[access_list()]), "run by the API");
     cluster
         .deploy("ada", &[access_list(), api("shop", "/shop")])
