@@ -5,7 +5,11 @@ use tidegate_model::{
     api::{ApiKind, Flow, FlowMode},
 };
 
-use crate::{configuration::ConfigError, declaration::CallerUse};
+use crate::{
+    configuration::ConfigError,
+    declaration::{CallerUse, Protection},
+    phase::Phase,
+};
 
 /// A check of steps with the configuration `C`.
 #[derive(Debug)]
@@ -25,6 +29,10 @@ pub struct Placement<'a> {
     pub flow: Option<&'a Flow>,
     /// How that flow is chosen.
     pub mode: FlowMode,
+    /// `None` if only a configuration is checked.
+    pub phase: Option<Phase>,
+    /// The step's `condition`; empty if it has none.
+    pub condition: &'a str,
     /// The step's `messageCondition`; empty if it has none.
     pub message_condition: &'a str,
     /// All flows in which the step's policy runs.
@@ -40,4 +48,6 @@ pub struct StepReport {
     pub notices: Vec<Notice>,
     /// The declared use, unless the configuration changes it.
     pub caller: CallerUse,
+    /// The declared protection, unless the configuration changes it.
+    pub protection: Protection,
 }

@@ -273,6 +273,7 @@ impl<P: PolicyKind> RegisteredPolicy for P {
             unmet: None,
             notices: Vec::new(),
             caller: P::DECLARATION.caller,
+            protection: P::DECLARATION.protection,
         };
         for check in P::CHECKS {
             if let Check::Placement(check) = check

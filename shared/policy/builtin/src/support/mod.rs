@@ -8,6 +8,7 @@ pub(crate) mod header;
 pub(crate) mod json;
 pub(crate) mod number;
 pub(crate) mod outbound;
+pub(crate) mod path_condition;
 pub(crate) mod pattern;
 pub(crate) mod schema_registry;
 pub(crate) mod status;

@@ -158,7 +158,7 @@ impl Checker {
         } else if !is_constant
             && Template::compile(text).is_ok_and(|template| template.is_literal())
         {
-            let message = "the condition is plain text, so it is always false; an expression is in braces, and begins with #, ( or T(";
+            let message = "the condition is plain text, so it is always false; an expression is in braces, and begins with #, ( or T(, as in {(!…)}";
             self.add(NoticeCode::ConditionWithoutBraces, path, message.to_owned());
         } else {
             self.template(text, path);

@@ -65,6 +65,18 @@ pub(super) const WEIGHTED: Applies<'_> = If(&Condition {
     },
 });
 
+pub(super) const CAN_EJECT: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "if `maxPercent` of the endpoints is at least one, or the API has another group",
+    remedy: "Add endpoints, or raise `maxPercent`.",
+    holds: |at| {
+        let percent = at.value["maxPercent"].as_u64().unwrap_or(50);
+        percent.saturating_mul(items(at.sibling("../endpoints")).count() as u64) >= 100
+            || has_discovery(at)
+            || items(&at.document()["endpointGroups"]).count() > 1
+    },
+});
+
 pub(super) const IN_GROUP: Applies<'_> = If(&Condition {
     code: NoticeCode::NoEffect,
     text: "in a group",

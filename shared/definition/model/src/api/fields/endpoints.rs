@@ -4,7 +4,7 @@ use super::{
     conditions::{IN_PROXIES, NOT_IN_KAFKA},
     discovery,
     endpoint_conditions::{
-        IN_GROUP, INHERITED, NOT_INHERITING, POSITIVE_WEIGHT, REACHABLE_GROUP, WEIGHTED,
+        CAN_EJECT, IN_GROUP, INHERITED, NOT_INHERITING, POSITIVE_WEIGHT, REACHABLE_GROUP, WEIGHTED,
     },
     health_check, http_connection, kafka_address, kafka_connection, llm_address, mock,
     mqtt_address, mqtt_connection, native_kafka_connection, rabbitmq_address, rabbitmq_connection,
@@ -70,7 +70,7 @@ object! {
         /// Keeps a client on its endpoint with a cookie.
         stickySession: sticky_session::SHAPE,
         /// Stops using an endpoint for a while after its calls have failed.
-        ejection: ejection::SHAPE,
+        ejection: ejection::SHAPE.applies(&[CAN_EJECT]),
     }
 
     sticky_session {

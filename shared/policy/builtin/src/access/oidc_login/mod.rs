@@ -6,6 +6,7 @@ mod id_token;
 mod login;
 mod policy;
 mod provider;
+mod reachability;
 mod response;
 mod session;
 mod step;

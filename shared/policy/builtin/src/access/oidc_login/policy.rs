@@ -16,6 +16,7 @@ use super::{
     config::OidcLoginConfig,
     cookie, id_token, login,
     provider::Provider,
+    reachability::may_run_for,
     response::{Handled, unavailable},
     session::{Refresh, Session, log_out},
     step::{LoginStep, Visit},
@@ -124,15 +125,9 @@ fn check_placement(config: &OidcLoginConfig, placement: &Placement<'_>, report: 
         let Ok(path) = path(field, configured.clone(), default) else {
             continue;
         };
-        let mut selectors = placement
-            .flows_of_policy
-            .iter()
-            .map(|flow| flow.http_selector());
-        let is_served = selectors.any(|http| http.is_none_or(|http| http.may_take("GET", &path)));
-        if placement.flow.is_some() && !is_served {
-            let message = format!(
-                "no flow with this policy selects {path}, so that request reaches the endpoint"
-            );
+        if !may_run_for(placement, &path) {
+            let message =
+                format!("the login does not run for {path}, so that request reaches the endpoint");
             report.notices.push(Notice::new(
                 NoticeCode::UnservedLoginPath,
                 format!("configuration.{field}"),

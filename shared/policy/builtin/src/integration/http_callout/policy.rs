@@ -8,7 +8,7 @@ use tidegate_expression::{Condition, Requirements, Template, Text};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallError, CallOptions, CallerUse, Check, CompileContext, Compiled,
     ConfigError, CostEstimate, Declaration, Exchange, Failure, OutboundCall, Outcome, Phase,
-    PolicyKind, Progress, Protection, Services,
+    Placement, PolicyKind, Progress, Protection, Services, StepReport,
 };
 
 use super::config::HttpCalloutConfig;
@@ -40,7 +40,7 @@ impl PolicyKind for HttpCallout {
         protection: Protection::Custom,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = HttpCalloutConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -70,6 +70,12 @@ impl PolicyKind for HttpCallout {
             },
         };
         Ok(on_either_half(policy, needs))
+    }
+}
+
+fn check_placement(config: &HttpCalloutConfig, _: &Placement<'_>, report: &mut StepReport) {
+    if config.exit_on_error {
+        report.protection = Protection::Access;
     }
 }
 

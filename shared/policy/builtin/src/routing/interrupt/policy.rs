@@ -2,9 +2,10 @@
 
 use http::StatusCode;
 use tidegate_expression::{Requirements, Template, Text, Value};
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, StepReport,
 };
 
 use super::config::{InterruptConfig, InterruptScope};
@@ -22,7 +23,7 @@ impl PolicyKind for Interrupt {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = InterruptConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -66,6 +67,24 @@ impl PolicyKind for Interrupt {
             variables: variables.into(),
         };
         Ok(Compiled::inline(policy, needs))
+    }
+}
+
+fn check_placement(config: &InterruptConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    let phase = match config.scope {
+        None => return,
+        Some(InterruptScope::Request | InterruptScope::RequestContent) => Phase::Request,
+        Some(InterruptScope::Response | InterruptScope::ResponseContent) => Phase::Response,
+    };
+    if placement.phase != Some(phase) {
+        let notice = Notice::new(
+            NoticeCode::UnusedStep,
+            "configuration.scope",
+            "the step does nothing, because its scope is the other phase",
+        );
+        report
+            .notices
+            .push(notice.with_remedy("Remove `scope`, or move the step."));
     }
 }
 

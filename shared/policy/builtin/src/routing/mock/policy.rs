@@ -7,8 +7,8 @@ use http::{HeaderMap, HeaderValue, StatusCode, header::CONTENT_TYPE};
 use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, InlinePolicy, Invoker, MockResponse, Outcome, Phase, PolicyKind, Protection,
-    Responder,
+    Exchange, Failure, InlinePolicy, Invoker, MockResponse, Outcome, Phase, Placement, PolicyKind,
+    Protection, Responder, StepReport,
 };
 
 use super::config::MockConfig;
@@ -27,7 +27,7 @@ impl PolicyKind for Mock {
         protection: Protection::Routing,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = MockConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -48,6 +48,12 @@ impl PolicyKind for Mock {
             needs,
         }));
         Ok(Compiled::inline(step, needs.without_cost()))
+    }
+}
+
+fn check_placement(config: &MockConfig, _: &Placement<'_>, report: &mut StepReport) {
+    if config.status.0.is_client_error() {
+        report.protection = Protection::Access;
     }
 }
 

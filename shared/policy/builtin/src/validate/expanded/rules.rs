@@ -18,6 +18,7 @@ use crate::{
     configuration::normalized,
     registry::find,
     routing::shared_policy_group::{PolicyGroups, phase_of},
+    support::path_condition::is_false_for_path,
     validate::flows::NEEDS_MCP,
 };
 
@@ -32,6 +33,8 @@ const WORK_PER_STEP: usize = 2048;
 pub(super) struct Rules<'a> {
     api: Option<ApiKind>,
     has_mcp: bool,
+    /// The path on which a proxy API offers tools.
+    tools_path: Option<String>,
     flows_by_policy: HashMap<&'a str, Vec<&'a Flow>>,
     /// Whether an earlier step may have authenticated a user.
     has_user: bool,
@@ -76,6 +79,9 @@ impl<'a> Rules<'a> {
         Self {
             api: api.map(|api| api.kind),
             has_mcp: api.is_some_and(|api| api.mcp().is_some()),
+            tools_path: api
+                .filter(|api| api.kind == ApiKind::Proxy)
+                .and_then(|api| Some(api.mcp()?.ok()?.path)),
             flows_by_policy,
             has_user: false,
             work: 0,
@@ -116,6 +122,8 @@ impl<'a> Rules<'a> {
             api: self.api,
             flow: placed.flow.as_ref().map(|(flow, _)| *flow),
             mode: placed.mode,
+            phase: Some(placed.phase),
+            condition: placed.step.condition.as_deref().unwrap_or_default(),
             message_condition: placed.step.message_condition.as_deref().unwrap_or_default(),
             flows_of_policy: flows.map(Vec::as_slice).unwrap_or_default(),
         };
@@ -134,9 +142,12 @@ impl<'a> Rules<'a> {
         }
         // A Kafka step is never skipped because its condition fails.
         found.is_protective =
-            declaration.protection.is_protective() && declaration.api_types != ApiTypes::Kafka;
+            report.protection.is_protective() && declaration.api_types != ApiTypes::Kafka;
         if found.is_protective {
             found.notices.extend(failing_step_conditions(placed));
+            if !declaration.restricts_mcp() {
+                found.notices.extend(self.skipped_by_tool_calls(placed));
+            }
         }
         found
     }
@@ -155,6 +166,24 @@ impl<'a> Rules<'a> {
             (ApiTypes::Llm, _) => runs.then_some("an API of type llm-proxy"),
             (ApiTypes::Mcp, _) => (runs && !self.has_mcp).then_some(NEEDS_MCP),
         }
+    }
+
+    /// Warns of a protective step whose condition selects the MCP path, which the request of a tool does not have.
+    pub(super) fn skipped_by_tool_calls(&self, placed: &PlacedStep<'_>) -> Option<Notice> {
+        let (path, source) = (
+            self.tools_path.as_deref()?,
+            placed.step.condition.as_deref()?,
+        );
+        (!path.is_empty() && source.contains(path) && !is_false_for_path(source, path)).then(|| {
+            let message = format!(
+                "a tool call has the path of its tool instead of {path}, so it can skip this step"
+            );
+            Notice::new(
+                NoticeCode::SkippedByToolCalls,
+                format!("{}.condition", placed.path),
+                message,
+            )
+        })
     }
 
     /// Warns of a step that needs the caller, and runs before the plans.
@@ -238,9 +267,11 @@ fn failing_condition(source: &str, path: String) -> Option<Notice> {
     if found.expression.len() > QUOTED_BYTES_MAX {
         found.expression = "…".to_owned();
     }
+    found.values.dedup();
     let values = found.values.join(" or ");
-    let message =
-        format!("the condition fails without {values}, and a protective step is then skipped");
+    let message = format!(
+        "the condition fails without a usable {values}, and a protective step is then skipped"
+    );
     let (run, skip) = (found.guarded(true), found.guarded(false));
     let remedy = format!("Write `{run}` to run the step in that case, or `{skip}` to skip it.");
     Some(Notice::new(NoticeCode::ConditionCanFail, path, message).with_remedy(remedy))

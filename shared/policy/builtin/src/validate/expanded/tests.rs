@@ -12,8 +12,9 @@ fn step(policy: &str, configuration: &Value) -> Value {
 }
 
 fn api(kind: &str, mode: &str, flows: &Value) -> Api {
+    let (entrypoint, kind) = (kind, if kind == "mcp" { "proxy" } else { kind });
     let listener =
-        json!({"type": "http", "paths": [{"path": "/a"}], "entrypoints": [{"type": kind}]});
+        json!({"type": "http", "paths": [{"path": "/a"}], "entrypoints": [{"type": entrypoint}]});
     Api::from_canonical(&json!({
         "id": "a", "name": "a", "apiVersion": "1", "type": kind, "listeners": [listener],
         "resources": [{"name": "c", "type": "cache"}], "flowExecution": {"mode": mode}, "flows": flows,
@@ -74,6 +75,7 @@ fn a_step_has_the_same_findings_inline_and_in_a_group() {
         step("latency", &json!({})),
     );
     let conditional = json!({"policy": "rbac", "condition": CAN_FAIL});
+    let on_mcp = |test| json!({"policy": "rbac", "condition": format!("{{#request.pathInfo {test} '/mcp'}}")});
     let (blocked, best, all) = ("misplaced-step", "best-match", "default");
     for (kind, mode, selectors, step, expected) in [
         ("mcp-proxy", all, &path("/"), &acl, ""),
@@ -90,6 +92,8 @@ fn a_step_has_the_same_findings_inline_and_in_a_group() {
         ("proxy", all, &path("/:any"), &login, ""),
         ("proxy", all, &none, &conditional, "condition-can-fail"),
         ("proxy", all, &condition, &filter, "condition-can-fail"),
+        ("mcp", all, &none, &on_mcp("=="), "skipped-by-tool-calls"),
+        ("mcp", all, &none, &on_mcp("!="), ""),
         ("proxy", all, &condition, &latency, ""),
     ] {
         let with = |step: &Value| {
@@ -185,4 +189,50 @@ fn a_check_that_reaches_its_limit_says_so() {
     let api = api("proxy", "default", &json!([{"request": references}]));
     let large = step("mock", &json!({"content": "x".repeat(1 << 20)}));
     assert_eq!(codes(&through_group(&api, &large)), "more-notices");
+}
+
+#[test]
+fn the_configuration_and_the_condition_decide_on_a_warning() {
+    let (admin, private) = (
+        "{#request.pathInfo.startsWith('/admin')}",
+        "{#request.pathInfo != '/public'}",
+    );
+    let callout = |exits| json!({"method": "GET", "url": "http://b", "exitOnError": exits});
+    for (policy, configuration, condition, expected) in [
+        (
+            "oidc-login",
+            json!({"logoutPath": "/admin/out"}),
+            admin,
+            "unserved-login-path",
+        ),
+        ("oidc-login", json!({}), private, ""),
+        (
+            "policy-interrupt",
+            json!({"scope": "RESPONSE"}),
+            "",
+            "unused-step",
+        ),
+        (
+            "policy-http-callout",
+            callout(true),
+            CAN_FAIL,
+            "condition-can-fail",
+        ),
+        ("policy-http-callout", callout(false), CAN_FAIL, ""),
+        (
+            "mock",
+            json!({"status": "403"}),
+            CAN_FAIL,
+            "condition-can-fail",
+        ),
+        ("mock", json!({"status": "200"}), CAN_FAIL, ""),
+    ] {
+        let step =
+            json!({"policy": policy, "configuration": configuration, "condition": condition});
+        let found = check_expanded(
+            &api("proxy", "default", &json!([{"request": [step]}])),
+            SharedFlows::NONE,
+        );
+        assert_eq!(codes(&found.own.notices), expected, "{step}");
+    }
 }
