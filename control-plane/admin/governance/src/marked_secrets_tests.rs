@@ -49,8 +49,18 @@ fn errors(kind: &str, document: &Value) -> String {
 /// Returns the outputs that show the value of the field.
 fn leaks(sample: &Sample) -> Vec<&'static str> {
     let (field, document) = (&sample.field, sample.document(json!(PLANTED)));
+    let mut kinds = tidegate_model::manifests::SPECS
+        .iter()
+        .map(|(kind, _)| kind);
+    let kind = kinds
+        .find(|kind| kind.manifest_kind() == field.kind)
+        .unwrap()
+        .name();
     let stored = |path: &str, value: &Value| {
-        shown_patch(&json!([{"op": "add", "path": path, "value": value}]).to_string())
+        shown_patch(
+            kind,
+            &json!([{"op": "add", "path": path, "value": value}]).to_string(),
+        )
     };
     let patch = |before, after: &Value| Patches::default().between(before, after.clone());
     let invalid = [

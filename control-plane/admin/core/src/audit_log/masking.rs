@@ -4,7 +4,11 @@
 //! are compared, and [`mask`] on the difference.
 
 use serde_json::{Map, Value};
-use tidegate_model::SecretName;
+use tidegate_model::{
+    SecretName,
+    manifests::SPECS,
+    schema::{Secrecy, Shape},
+};
 use tidegate_policies::secrets::is_marked;
 
 const MASK: &str = "********";
@@ -51,12 +55,28 @@ pub(super) fn mask(patch: &mut Value) {
 
 /// Returns a stored patch for its readers. An older release may have masked less, and the hash chain forbids rewriting it.
 #[must_use]
-pub fn shown_patch(stored: &str) -> String {
+pub fn shown_patch(kind: &str, stored: &str) -> String {
+    // Such a kind can have a field whose path is marked in another, as a category has `key`.
+    if SPECS
+        .iter()
+        .any(|(own, spec)| own.name() == kind && !may_have_secrets(spec.shape))
+    {
+        return stored.to_owned();
+    }
+
     let Ok(mut patch) = serde_json::from_str(stored) else {
         return stored.to_owned();
     };
     mask(&mut patch);
     patch.to_string()
+}
+
+fn may_have_secrets(shape: Shape) -> bool {
+    matches!(shape, Shape::ByType(_) | Shape::Plugin(_))
+        || shape
+            .fields()
+            .iter()
+            .any(|field| field.secrecy != Secrecy::Public || may_have_secrets(field.shape))
 }
 
 fn mask_at(pointer: &str, value: &mut Value) {

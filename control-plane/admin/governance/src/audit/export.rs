@@ -123,7 +123,7 @@ fn line(
         "kind": entry.kind,
         "id": entry.id,
         "name": entry.name,
-        "patch": serde_json::from_str::<Value>(&shown_patch(&entry.patch)).unwrap_or_default(),
+        "patch": serde_json::from_str::<Value>(&shown_patch(&entry.kind, &entry.patch)).unwrap_or_default(),
         "hash": format!("{hash:x}"),
     });
     AuditLine {

@@ -272,10 +272,10 @@ fn render(
         environment: entry.environment.into(),
         api_id: entry.api_id.into(),
         application_id: entry.application_id.into(),
+        patch: shown_patch(&entry.kind, &entry.patch),
         kind: entry.kind,
         id: entry.id,
         name: entry.name,
-        patch: shown_patch(&entry.patch),
         hash: format!("{hash:x}"),
     }
 }
