@@ -77,7 +77,7 @@ fn rejection_and_crash_roll_back() -> anyhow::Result<()> {
     fleet.deploy(&shop(step, 200, "unusable"), "--waves 50%")?;
     let reason = fleet.until("rolled-back")?;
     assert!(
-        reason.contains("rejected the new version") && reason.contains("/missing/key.pem"),
+        reason.contains("rejected the new version") && reason.contains("No such file"),
         "{reason}"
     );
     assert!(

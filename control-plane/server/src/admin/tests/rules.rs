@@ -11,7 +11,13 @@ use super::cluster::{
 
 #[track_caller]
 pub(super) fn assert_rejected(result: Result<Vec<ApplyResult>, AdminError>, cause: &str) {
-    let message = format!("{:?}", result.unwrap_err());
+    let error = result.unwrap_err();
+    let message = match &error {
+        AdminError::Exists { code, .. } | AdminError::FailedPrecondition { code, .. } => {
+            format!("{code} {error:?}")
+        }
+        _ => format!("{error:?}"),
+    };
     assert!(message.contains(cause), "{message}");
 }
 
