@@ -49,9 +49,7 @@ fn errors(kind: &str, document: &Value) -> String {
 /// Returns the outputs that show the value of the field.
 fn leaks(sample: &Sample) -> Vec<&'static str> {
     let (field, document) = (&sample.field, sample.document(json!(PLANTED)));
-    let mut kinds = tidegate_model::manifests::SPECS
-        .iter()
-        .map(|(kind, _)| kind);
+    let mut kinds = SPECS.iter().map(|(kind, _)| kind);
     let kind = kinds
         .find(|kind| kind.manifest_kind() == field.kind)
         .unwrap()
