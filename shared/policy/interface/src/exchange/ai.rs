@@ -12,6 +12,7 @@ use crate::{Services, future::BoxFuture, limiter::Reservation, outcome::Failure}
 
 /// The state of an exchange in one of these protocols.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "an exchange holds it in a box")]
 pub enum AiCall {
     /// A request to an LLM API, with the budgets that its steps have chosen.
     Llm(Vec<Arc<dyn TokenBudget>>),
