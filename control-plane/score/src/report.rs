@@ -30,18 +30,22 @@ pub(crate) fn with_findings(head: ScoredDocument, mut findings: Vec<&Finding>) -
             &one.code,
             &one.path,
             &one.message,
+            one.is_advisory,
             one.severity,
         )
     });
     findings.dedup_by_key(|one| (one.range.start, &one.code, &one.path, &one.message));
     let counts = Summary::of(findings.iter().copied());
-    findings.sort_by_key(|one| one.severity);
+    findings.sort_by_key(|one| (one.is_advisory, one.severity));
+    let failing = findings.partition_point(|one| !one.is_advisory);
     let mut bytes = 0;
     let listed = findings.into_iter().take(FINDINGS_MAX).map(render);
     let mut listed = Vec::from_iter(listed.take_while(|one| {
         bytes += one.encoded_len();
         bytes <= FINDINGS_BYTES_MAX
     }));
+    let mut advisory_findings = listed.split_off(failing.min(listed.len()));
+    advisory_findings.sort_by_key(|one| (one.start_line, one.start_character));
     listed.sort_by_key(|one| (one.start_line, one.start_character));
     ScoredDocument {
         summary: Some(ScoreSummary {
@@ -52,6 +56,7 @@ pub(crate) fn with_findings(head: ScoredDocument, mut findings: Vec<&Finding>) -
             hints: counts.hints,
         }),
         findings: listed,
+        advisory_findings,
         ..head
     }
 }

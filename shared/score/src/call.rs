@@ -22,6 +22,8 @@ pub(crate) struct Violation {
     pub(crate) message: String,
     /// From the root.
     pub(crate) path: Vec<String>,
+    #[serde(skip)]
+    pub(crate) is_advisory: bool,
 }
 
 pub(crate) struct Call<'a> {
@@ -41,12 +43,17 @@ impl Call<'_> {
     }
 
     pub(crate) fn report_from_root(&mut self, path: Vec<String>, message: impl Into<String>) {
+        self.add(Violation {
+            message: message.into(),
+            path,
+            is_advisory: false,
+        });
+    }
+
+    pub(crate) fn add(&mut self, violation: Violation) {
         self.budget.spend(100);
         if self.violations.len() < VIOLATIONS_MAX {
-            self.violations.push(Violation {
-                message: message.into(),
-                path,
-            });
+            self.violations.push(violation);
         }
     }
 

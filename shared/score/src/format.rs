@@ -150,7 +150,7 @@ fn looks_like_json_schema(root: &Value) -> bool {
             .any(is_container)
 }
 
-fn api_kind(root: &Value) -> Option<ApiKind> {
+pub(crate) fn api_kind(root: &Value) -> Option<ApiKind> {
     let api = root.get("api").filter(|api| api.has("definitionVersion"));
     ApiKind::parse(api?.text("type")?)
 }

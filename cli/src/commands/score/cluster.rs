@@ -56,7 +56,7 @@ pub(super) fn findings(report: ScoreReport) -> (Vec<Finding>, u32) {
             ..
         } = document.summary.unwrap_or_default();
         let (listed, all) = (
-            document.findings.len(),
+            document.findings.len() + document.advisory_findings.len(),
             (errors + warnings + infos + hints) as usize,
         );
         if !document.error.is_empty() {
@@ -69,7 +69,16 @@ pub(super) fn findings(report: ScoreReport) -> (Vec<Finding>, u32) {
                 "note: {source} has {all} findings, and {listed} are listed"
             )));
         }
-        findings.extend(document.findings.into_iter().map(|found| Finding {
+        let mut listed = Vec::from_iter(document.findings.into_iter().map(|one| (one, false)));
+        listed.extend(
+            document
+                .advisory_findings
+                .into_iter()
+                .map(|one| (one, true)),
+        );
+        listed.sort_by_key(|(one, _)| (one.start_line, one.start_character));
+        findings.extend(listed.into_iter().map(|(found, is_advisory)| Finding {
+            is_advisory,
             severity: u8::try_from(found.severity - 1).unwrap_or_default().into(),
             range: Range {
                 start: Position {

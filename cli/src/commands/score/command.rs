@@ -8,37 +8,30 @@ use std::{
 };
 
 use serde_json::json;
-use tidegate_model::document::{SourceOptions, parse_values};
-use tidegate_score::{Finding, LintOptions, Ruleset, Severity, Summary, scored_form};
+use tidegate_model::{
+    api::ApiKind,
+    document::{SourceOptions, parse_values},
+};
+use tidegate_score::{Finding, LintOptions, Ruleset, Severity, Summary};
 
 use super::{
-    advisory, cluster,
+    cluster,
     files::{self, Disk, STDIN},
     formats, patterns, reports,
 };
 use crate::{
     args::{FindingsFormat, Format, Global, OutputFile, ScoreArgs},
-    commands::apis,
     failure::Failure,
     output,
 };
 
 pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure> {
     let destinations = destinations(args)?;
-    let mut advisory = HashSet::new();
+
     let (mut findings, score) = match &args.api {
-        Some(api) => {
-            let (findings, score) = cluster::findings(cluster::report(global, api).await?);
-            if !args.strict && findings.iter().any(|finding| fails(args, finding)) {
-                let draft = serde_json::from_slice(&apis::find(global, api).await?.document)
-                    .unwrap_or_default();
-                let export = serde_json::from_str(&scored_form(draft, &[])).unwrap_or_default();
-                advisory.extend(advisory::of_export(&export, &findings));
-            }
-            (findings, score)
-        }
+        Some(api) => cluster::findings(cluster::report(global, api).await?),
         None if args.all => return cluster::list(global).await,
-        None => lint(args, &mut advisory)?,
+        None => lint(args)?,
     };
     findings.retain(|finding| !args.display_only_failures || fails(args, finding));
     for (format, file) in destinations {
@@ -60,17 +53,13 @@ pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure
             (None, ..) => output::raw(text().as_bytes())?,
         }
     }
-    exit(args, &findings, &advisory)
+    exit(args, &findings)
 }
 
-fn exit(
-    args: &ScoreArgs,
-    findings: &[Finding],
-    advisory: &HashSet<Finding>,
-) -> Result<(), Failure> {
+fn exit(args: &ScoreArgs, findings: &[Finding]) -> Result<(), Failure> {
     let serious = findings.iter().filter(|finding| fails(args, finding));
     let (failing, passing): (Vec<_>, Vec<_>) =
-        serious.partition(|finding| args.strict || !advisory.contains(*finding));
+        serious.partition(|finding| args.strict || !finding.is_advisory);
     if !passing.is_empty() && !args.quiet {
         output::note(&format!(
             "note: add --strict to fail on {}",
@@ -88,7 +77,7 @@ fn exit(
 }
 
 /// Returns the findings and the mean score of files.
-fn lint(args: &ScoreArgs, advisory: &mut HashSet<Finding>) -> Result<(Vec<Finding>, u32), Failure> {
+fn lint(args: &ScoreArgs) -> Result<(Vec<Finding>, u32), Failure> {
     if args.resolver.is_some() {
         return Err(Failure::usage(
             "--resolver is not supported: only references to local files are followed",
@@ -123,7 +112,7 @@ fn lint(args: &ScoreArgs, advisory: &mut HashSet<Finding>) -> Result<(Vec<Findin
         } else {
             file
         };
-        for found in lint_file(args, &ruleset, &name, &text, advisory) {
+        for found in lint_file(args, &ruleset, &name, &text) {
             scores.push(Summary::of(&found).score());
             findings.extend(found);
         }
@@ -140,13 +129,7 @@ fn lint(args: &ScoreArgs, advisory: &mut HashSet<Finding>) -> Result<(Vec<Findin
 }
 
 /// Returns the findings of a file; for manifests, those of each API.
-fn lint_file(
-    args: &ScoreArgs,
-    ruleset: &Ruleset,
-    name: &str,
-    text: &str,
-    advisory: &mut HashSet<Finding>,
-) -> Vec<Vec<Finding>> {
+fn lint_file(args: &ScoreArgs, ruleset: &Ruleset, name: &str, text: &str) -> Vec<Vec<Finding>> {
     let options = LintOptions {
         ignores_unknown_format: args.ignore_unknown_format,
         ..LintOptions::default()
@@ -154,22 +137,11 @@ fn lint_file(
     let mut written = ruleset.lint(name, text, &Disk, options);
     let mut apis = ruleset.lint_manifests(name, text);
     if apis.is_empty() {
-        let values = text
-            .contains("definitionVersion")
-            .then(|| parse_values(name, text.as_bytes(), SourceOptions::DEFINITION));
-        let export = values.and_then(|values| values.ok()?.pop());
+        // With these flags, an LLM or MCP API fails in release 0.2.0 too, for its format.
         let fails_unknown = !args.ignore_unknown_format
             && Severity::Warn <= Severity::from(args.fail_severity as u8);
-        if let Some(export) = export.filter(|export| !(fails_unknown && advisory::is_ai(export))) {
-            advisory.extend(advisory::of_export(&export, &written));
-            if advisory::is_ai(&export) {
-                let options = LintOptions {
-                    needs_format: true,
-                    ..options
-                };
-                let found = ruleset.lint(name, text, &Disk, options).into_iter();
-                advisory.extend(found.filter(|finding| ruleset.has_rule(&finding.code)));
-            }
+        if fails_unknown && written.iter().any(|one| one.is_advisory) && is_ai_export(name, text) {
+            written.iter_mut().for_each(|one| one.is_advisory = false);
         }
         return vec![written];
     }
@@ -180,8 +152,9 @@ fn lint_file(
         ));
     }
     // Nothing is advisory where the file as it is written fails already.
-    if !written.iter().any(|finding| fails(args, finding)) {
-        advisory.extend(apis.iter().flatten().cloned());
+    let is_advisory = !written.iter().any(|finding| fails(args, finding));
+    for finding in apis.iter_mut().flatten() {
+        finding.is_advisory = is_advisory;
     }
     written.retain(|finding| {
         !["parser", "invalid-ref", "unrecognized-format"].contains(&finding.code.as_str())
@@ -189,6 +162,15 @@ fn lint_file(
     apis[0].append(&mut written);
     apis[0].sort_by_key(|finding| finding.range.start);
     apis
+}
+
+fn is_ai_export(name: &str, text: &str) -> bool {
+    let exports =
+        parse_values(name, text.as_bytes(), SourceOptions::DEFINITION).unwrap_or_default();
+    exports
+        .last()
+        .and_then(|export| ApiKind::parse(export["api"]["type"].as_str()?))
+        .is_some_and(ApiKind::is_ai)
 }
 
 /// A format and its file. `None` is the default format, or standard output.

@@ -1,6 +1,5 @@
 //! `score` and `ruleset`: run Spectral rulesets on files, or on the APIs of a cluster.
 
-mod advisory;
 mod cluster;
 mod command;
 mod files;

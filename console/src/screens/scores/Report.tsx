@@ -33,7 +33,8 @@ function Document({
   document: ScoredDocument;
   hasLinks?: boolean;
 }): ReactNode {
-  const [{ name, type, pageId, summary, findings, error }, path] = [document, usePaths()];
+  const [{ name, type, pageId, summary, error }, path] = [document, usePaths()];
+  const findings = [...document.findings, ...document.advisoryFindings];
   const isDefinition = type === ScoredDocument_Type.DEFINITION;
   const title = isDefinition ? "Definition" : name;
   const all = COUNTS.reduce((sum, [, count]) => sum + (summary?.[count] ?? 0), 0);

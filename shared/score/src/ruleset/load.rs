@@ -90,11 +90,6 @@ impl Ruleset {
         self.formats.includes(format)
     }
 
-    /// Whether it has a rule of this name.
-    pub fn has_rule(&self, code: &str) -> bool {
-        self.rules.contains_key(code)
-    }
-
     pub(super) fn empty(name: &str) -> Self {
         Self {
             name: name.to_owned(),
