@@ -25,6 +25,8 @@ pub const CONTENT_ENCODING_UNSUPPORTED: &str = "REQUEST_CONTENT_ENCODING_UNSUPPO
 pub const CONTENT_ENCODING_INVALID: &str = "REQUEST_CONTENT_ENCODING_INVALID";
 /// A step must read the request body, which is too large once decoded. Status: 413.
 pub const CONTENT_DECODED_TOO_LARGE: &str = "REQUEST_CONTENT_DECODED_TOO_LARGE";
+/// A condition depends on a field of a request body that is not one JSON value.
+pub const CONTENT_AMBIGUOUS: &str = "REQUEST_CONTENT_AMBIGUOUS";
 /// No endpoint is healthy, has the name that a step chose, or is enabled for the message operation. Status: 503.
 pub const NO_ENDPOINT_FOUND: &str = "NO_ENDPOINT_FOUND";
 /// The endpoint of an HTTP or TCP API cannot be reached, or closed the connection before its response. Status: 502.

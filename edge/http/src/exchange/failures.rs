@@ -60,6 +60,14 @@ pub(super) fn request_timeout() -> Box<Failure> {
     Box::new(failure.with_message("Request timeout"))
 }
 
+pub(super) fn ambiguous_content() -> Box<Failure> {
+    failure(
+        StatusCode::BAD_REQUEST,
+        error_keys::CONTENT_AMBIGUOUS,
+        "The request body must be one valid JSON value",
+    )
+}
+
 pub(super) fn no_endpoint() -> Box<Failure> {
     let failure = Failure::new(StatusCode::SERVICE_UNAVAILABLE);
     Box::new(failure.with_key(error_keys::NO_ENDPOINT_FOUND))

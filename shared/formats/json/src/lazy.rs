@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 
-use crate::Document;
+use crate::{Document, tolerant::may_have};
 
 /// A text that should be JSON. Its clones share the result of parsing.
 #[derive(Clone, Debug)]
@@ -42,6 +42,13 @@ impl LazyDocument {
         self.parsed()
             .ok()
             .or_else(|| self.0.tolerant.get_or_init(parse).as_deref())
+    }
+
+    /// Returns whether [`Self::tolerant`] has no document, although a lenient server may find the field `name` in the text.
+    /// `None` stands for any value.
+    #[must_use]
+    pub fn may_hide(&self, name: Option<&str>) -> bool {
+        self.tolerant().is_none() && may_have(&self.0.text, name)
     }
 
     /// Returns the document.

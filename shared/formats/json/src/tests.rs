@@ -145,6 +145,25 @@ fn unusual_values_are_read_as_the_nearest_value() {
 }
 
 #[test]
+fn a_text_that_does_not_parse_may_hide_the_fields_that_it_names() {
+    for (text, expected) in [
+        (r#"{"id":1}{}"#, true),
+        (r#"{} {"\u0069d":1}"#, true),
+        ("/**/{'id':1}", true),
+        ("{id:1,}", true),
+        (r#"{"id":1}"#, false),
+        (r#"{"valid":1}{"idle":"\ué"}"#, false),
+        ("id={}", false),
+    ] {
+        assert_eq!(
+            LazyDocument::new(text.into()).may_hide(Some("id")),
+            expected,
+            "{text}"
+        );
+    }
+}
+
+#[test]
 fn utf16_and_utf32_are_read() {
     for text in ["[\"é\"]", "\u{feff}[\"é\"]"] {
         for bytes in [

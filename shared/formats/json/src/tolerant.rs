@@ -33,6 +33,39 @@ impl Document {
     }
 }
 
+/// Returns whether a text that does not parse may have the field `name`, or any value if that is `None`, for a server
+/// that accepts several values, comments or unquoted names.
+pub(crate) fn may_have(bytes: &[u8], name: Option<&str>) -> bool {
+    let text = decode_wide(bytes).map_or_else(|| String::from_utf8_lossy(bytes), Cow::Owned);
+    let start = text.trim_start_matches(|one: char| one.is_whitespace() || one == '\u{feff}');
+    // Gson skips `#` comments and the prefix `)]}'`.
+    let resembles_json = start.starts_with(['{', '[', '/', '#', ')']) && start.contains(['{', '[']);
+    resembles_json
+        && name.is_none_or(|name| {
+            let text = unescaped(start);
+            text.match_indices(name).any(|(at, _)| {
+                !text[..at].ends_with(char::is_alphanumeric)
+                    && !text[at + name.len()..].starts_with(char::is_alphanumeric)
+            })
+        })
+}
+
+/// Decodes `\uXXXX`, and drops other backslashes.
+fn unescaped(text: &str) -> String {
+    let mut pieces = text.split('\\');
+    let mut units = Vec::from_iter(pieces.next().unwrap_or_default().encode_utf16());
+    for piece in pieces {
+        let escape = piece
+            .strip_prefix('u')
+            .and_then(|rest| rest.split_at_checked(4));
+        let (unit, rest) = escape
+            .and_then(|(digits, rest)| Some((u16::from_str_radix(digits, 16).ok()?, rest)))
+            .unzip();
+        units.extend(unit.into_iter().chain(rest.unwrap_or(piece).encode_utf16()));
+    }
+    String::from_utf16_lossy(&units)
+}
+
 /// Decodes UTF-16 and UTF-32, which Jackson and Python detect by the first bytes (RFC 4627 §3).
 fn decode_wide(bytes: &[u8]) -> Option<String> {
     let utf32 = |unit: fn([u8; 4]) -> u32| -> String {

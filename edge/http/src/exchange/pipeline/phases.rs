@@ -13,7 +13,7 @@ use crate::{
     compile::{CompiledApi, ServedApi},
     cors::{CorsRequest, skip_security},
     exchange::{
-        failures::{Interruption, request_timeout},
+        failures::{Interruption, ambiguous_content, request_timeout},
         protocol::{Admitted, EnteredFlows},
         timeout::{Elapsed, with_timeout},
     },
@@ -94,6 +94,9 @@ impl<'s> RequestPipeline<'s> {
         self.prepare_flows(plan_flows, api);
         let of_plan = self.enter_flows(plan_flows).await?;
         let of_api = self.enter_flows(&api.flows).await?;
+        if self.exchange.request.content.is_ambiguous() {
+            return Err(ambiguous_content().into());
+        }
         let entered = EnteredFlows {
             platform: (platform, &self.platform),
             plan: (plan_flows, &of_plan),

@@ -1,7 +1,7 @@
 //! Steps decide on the same body that the provider gets.
 
 use serde_json::{Value, json};
-use tidegate_edge_testkit::definition::flow;
+use tidegate_edge_testkit::definition::{api, flow};
 
 use super::fixture::{USAGE, llm_api, responding, step};
 use crate::{client::send, edge::Edge, upstream::Upstream};
@@ -62,4 +62,41 @@ fn a_prompt_is_json_for_steps_whatever_its_content_type() {
         [r#""a":[1]"#, r#""a":[1,2]"#].map(|field| status(&edge, "text/plain", field)),
         [200, 400]
     );
+}
+
+#[test]
+fn lenient_syntax_hides_no_field_from_a_condition() {
+    let backend = responding(200, "{}");
+    let deny = |value: &str| {
+        let mut deny = step(
+            "policy-interrupt",
+            &json!({"errorKey": "NO", "message": "no"}),
+        );
+        deny["condition"] = json!(format!("{{{value} == 'dear'}}"));
+        deny
+    };
+    let attribute = json!({"name": "tier", "value": "{#request.jsonContent['tier']}"});
+    let assign = step(
+        "policy-assign-attributes",
+        &json!({"attributes": [attribute]}),
+    );
+    for (steps, expected) in [
+        (json!([deny("#request.jsonContent.tier")]), [400, 400, 200]),
+        (
+            json!([deny("#jsonPath(#request.content, '$.tier')")]),
+            [400; 3],
+        ),
+        (
+            json!([assign, deny("#context.attributes['tier']")]),
+            [400, 400, 200],
+        ),
+        (json!([assign, deny("#request.method")]), [200; 3]),
+    ] {
+        let mut definition = api("api", "/a", &[&backend.url()]);
+        definition["flows"] = json!([flow("/", "STARTS_WITH", &steps, &json!([]))]);
+        let edge = Edge::serving(vec![definition]);
+        let bodies = [r#"{"tier":"dear"}{}"#, "/**/{tier:'dear'}", "{}\n{}\n"];
+        let found = bodies.map(|body| send(edge.address, "POST", "/a", &[], body).status);
+        assert_eq!(found, expected, "{steps}");
+    }
 }

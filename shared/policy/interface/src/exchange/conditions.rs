@@ -55,7 +55,9 @@ impl Exchange {
         if condition.guards_access && self.holds_for_message(condition) {
             return Ok(true);
         }
-        condition.evaluate(self)
+        let result = condition.evaluate(self);
+        self.request.content.record_condition(condition);
+        result
     }
 
     #[cold]

@@ -1,10 +1,13 @@
 //! A buffered body, with its text, JSON and XML forms computed lazily and at most once.
 
-use std::{cell::OnceCell, sync::Arc};
+use std::{
+    cell::{Cell, OnceCell},
+    sync::Arc,
+};
 
 use bytes::Bytes;
 use tidegate_expression::{
-    Lookup, ParsedBody, Segment, Text, TreeCache, Value, ValueMap, parse_xml,
+    Condition, EvalCost, Lookup, ParsedBody, Segment, Text, TreeCache, Value, ValueMap, parse_xml,
 };
 use tidegate_json::{Document, LazyDocument};
 
@@ -25,6 +28,19 @@ pub struct Content {
     xml_tree: TreeCache,
     /// Counts the forms other than `bytes`.
     parsed_memory: Option<Arc<Permit>>,
+    /// Outlasts a change of the body.
+    ambiguity: Cell<Ambiguity>,
+}
+
+/// The effect so far of a value that expressions cannot read from a body, although a lenient server may.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Ambiguity {
+    #[default]
+    None,
+    /// An expression has asked for the value.
+    Read,
+    /// A condition may have depended on the value.
+    Decided,
 }
 
 impl Content {
@@ -38,6 +54,7 @@ impl Content {
     pub fn set(&mut self, bytes: Bytes) {
         *self = Self {
             bytes: Some(bytes),
+            ambiguity: self.ambiguity.clone(),
             ..Self::default()
         };
     }
@@ -77,9 +94,8 @@ impl Content {
             .bytes
             .take_if(|bytes| bytes.len() > UNCOUNTED_BYTES_MAX)
         {
-            *self = Self::default();
             shares.charge_bytes(&mut bytes);
-            self.bytes = Some(bytes);
+            self.set(bytes);
         }
     }
 
@@ -110,13 +126,40 @@ impl Content {
         match name {
             "content" => Lookup::found(self.text(), 1),
             "jsonContent" => {
-                let document = self.json_document();
+                let document = self.read_json(path.get(1).and_then(Segment::as_key));
                 let scalar = document.and_then(|document| Lookup::json_scalar(document, path, 1));
                 scalar.unwrap_or_else(|| Lookup::found(self.json(), 1))
             }
             "xmlContent" => Lookup::found(self.xml(), 1),
             _ => Lookup::NoProperty(0),
         }
+    }
+
+    /// Returns the document for an expression that reads its field `name`, or all of it.
+    fn read_json(&self, name: Option<&str>) -> Option<&Document> {
+        let document = self.document().tolerant();
+        if document.is_none()
+            && self.ambiguity.get() == Ambiguity::None
+            && self.document().may_hide(name)
+        {
+            self.ambiguity.set(Ambiguity::Read);
+        }
+        document
+    }
+
+    /// Records that a condition has been evaluated. One that reads attributes may have got a value of the body from them.
+    #[inline]
+    pub(super) fn record_condition(&self, condition: &Condition) {
+        if self.ambiguity.get() == Ambiguity::Read && condition.needs().cost != EvalCost::Negligible
+        {
+            self.ambiguity.set(Ambiguity::Decided);
+        }
+    }
+
+    /// Returns whether a condition may have missed a value that the endpoint would find in this body.
+    #[must_use]
+    pub fn is_ambiguous(&self) -> bool {
+        self.ambiguity.get() == Ambiguity::Decided
     }
 
     /// Returns whether `text` is the very value that a lookup of `content` has found.
@@ -139,7 +182,7 @@ impl Content {
     /// Returns whether there is a body that is not JSON, or that expressions can read only after a repair.
     #[must_use]
     pub fn is_invalid_json(&self) -> bool {
-        self.json_document().is_none_or(Document::is_repaired) && !self.is_blank()
+        self.document().tolerant().is_none_or(Document::is_repaired) && !self.is_blank()
     }
 
     /// Returns whether there is a body that is not XML.
@@ -156,7 +199,11 @@ impl Content {
     }
 
     fn parsed_json(&self) -> Option<&Value> {
-        let parse = || self.json_document().map(|document| document.root().into());
+        let parse = || {
+            self.document()
+                .tolerant()
+                .map(|document| document.root().into())
+        };
         self.json.get_or_init(parse).as_ref()
     }
 
@@ -168,7 +215,7 @@ impl Content {
 
 impl ParsedBody for Content {
     fn json_document(&self) -> Option<&Document> {
-        self.document().tolerant()
+        self.read_json(None)
     }
 
     fn xml_tree(&self) -> &TreeCache {
