@@ -123,7 +123,8 @@ fn guard(steps: &[Step], groups: &dyn PolicyGroups) -> Option<Guard> {
         let declared = find(&step.policy)?.declaration();
         match declared.protection {
             _ if declared.restricts_mcp() => Some(Guard::Messages),
-            Protection::None | Protection::Validation => None,
+            Protection::None => None,
+            Protection::Validation => Some(Guard::Content),
             Protection::Access | Protection::Limit | Protection::Custom | Protection::Routing => {
                 Some(Guard::Requests)
             }

@@ -21,6 +21,8 @@ pub struct HttpSelector {
 /// How a flow protects its API, in ascending order of reach.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Guard {
+    /// It validates content.
+    Content,
     /// It can deny or limit requests.
     Requests,
     /// It has an access list of MCP messages.
@@ -61,7 +63,8 @@ impl CompiledFlow {
         match (self.guard, &self.http) {
             (None, _) => false,
             (Some(Guard::Messages), _) => true,
-            (Some(Guard::Requests), Some(http)) if !fits_any(&http.path, exchange) => true,
+            (Some(_), Some(http)) if !fits_any(&http.path, exchange) => true,
+            (Some(Guard::Content), _) => false,
             // Its HTTP methods, a flow that fits better and a condition on tool calls all mean the tool's own request.
             (Some(Guard::Requests), _) => {
                 !is_best_match

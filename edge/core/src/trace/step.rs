@@ -57,6 +57,24 @@ struct TracedStep {
 }
 
 impl TracedStep {
+    async fn run_request(&self, exchange: &mut Exchange, services: &Services) -> Outcome {
+        let mut message = self
+            .condition
+            .as_ref()
+            .and_then(|condition| exchange.mcp_message_selected_by(condition));
+        let outcome = self
+            .run(
+                Phase::Request,
+                message.as_mut().unwrap_or(exchange),
+                services,
+            )
+            .await;
+        if let Some(message) = message {
+            exchange.merge_mcp_message(message);
+        }
+        outcome
+    }
+
     async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
         let condition = self.condition.as_ref().map(|condition| {
             let result = exchange.decide(condition);
@@ -128,7 +146,7 @@ impl AsyncPolicy for TracedStep {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        Progress::waiting(self.run(Phase::Request, exchange, services))
+        Progress::waiting(self.run_request(exchange, services))
     }
 
     fn on_response<'a>(

@@ -5,7 +5,6 @@ use http::{
     header::{ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS},
 };
 use tidegate_edge_core::analytics::Dimensions;
-use tidegate_expression::Value;
 use tidegate_model::api::{HTTP_PROXY, MCP, MCP_PROXY};
 use tidegate_policy::{Exchange, Failure};
 
@@ -61,23 +60,8 @@ impl<'s> Protocol<'s> for Mcp<'s> {
         exchange.to_mcp_message()
     }
 
-    /// Keeps what steps have found and decided. Changes to the message or its route must not reach a tool's request.
-    fn merge_alias(&self, exchange: &mut Exchange, mut alias: Exchange) {
-        for name in [
-            "request.endpoint",
-            "request.endpoint.override",
-            "request.method",
-        ] {
-            if alias.attributes.get_platform(name).is_some() {
-                let own = exchange.attributes.get_platform(name).cloned();
-                alias
-                    .attributes
-                    .set_platform(name, own.unwrap_or(Value::Null));
-            }
-        }
-        exchange.adopt_caller(&alias);
-        (exchange.ai, exchange.attributes) = (alias.ai, alias.attributes);
-        (exchange.invoker, exchange.response) = (alias.invoker, alias.response);
+    fn merge_alias(&self, exchange: &mut Exchange, alias: Exchange) {
+        exchange.merge_mcp_message(alias);
     }
 
     /// Responds to a message that calls no endpoint.

@@ -108,14 +108,34 @@ fn conditions_of_access_lists_and_other_guards_of_the_mcp_path_apply_to_tool_cal
         "policy-interrupt",
         &json!({"errorKey": "NO", "message": "no"}),
     );
+    let shallow = step("json-threat-protection", &json!({"maxDepth": 1}));
+    let is_mcp = "{#request.pathInfo == '/mcp'}";
     let is_post = "{#request.method == 'POST'}";
     for (path, guard, calls) in [
-        ("/", when(acl("read"), "{#request.pathInfo == '/mcp'}"), 0),
+        ("/", when(acl("read"), is_mcp), 0),
         ("/", when(shared, is_post), 0),
+        ("/", when(deny.clone(), is_mcp), 0),
+        (
+            "/",
+            when(deny.clone(), "{#request.path.endsWith('mcp')}"),
+            0,
+        ),
+        (
+            "/",
+            when(step("mock", &json!({"status": "403"})), is_mcp),
+            0,
+        ),
+        ("/", when(shallow.clone(), is_mcp), 0),
+        ("/mcp", shallow, 0),
         ("/mcp", deny.clone(), 0),
         ("/mcp", step("mock", &json!({"status": "403"})), 0),
         // These are meant for other requests than the tool's.
         ("/admin", deny.clone(), 1),
+        (
+            "/",
+            when(deny.clone(), "{#request.pathInfo != '/orders'}"),
+            1,
+        ),
         ("/orders", when(deny, is_post), 1),
     ] {
         let flows = json!([flow(path, "STARTS_WITH", &json!([guard]), &json!([]))]);

@@ -52,8 +52,6 @@ codes! {
             => "Give the field the expected value.",
         UndeployableStep = "undeployable-step": "A step uses something that edges cannot run."
             => "Replace or remove the step.",
-        SkippedByToolCalls = "skipped-by-tool-calls": "The condition of a protective step tests for the MCP path, which tool calls do not have."
-            => "Remove the condition, and put the step in a flow with the selector `{type: mcp}`.",
         UnknownCaller = "unknown-caller": "A step needs the caller, but runs in the organisation's flows, before any plan."
             => "Move the step to a plan or an API, for example as a shared policy group.",
         UnknownField = "unknown-field": "A field is not known. It is stored, and has no effect."

@@ -6,7 +6,8 @@ use serde_json::Value;
 use tidegate_expression::{Condition, Requirements};
 use tidegate_model::{Violation, api::Step};
 use tidegate_policy::{
-    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, RegisteredPolicy,
+    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, Protection,
+    RegisteredPolicy,
 };
 
 use super::config_errors::collect_errors;
@@ -266,8 +267,11 @@ fn condition_around(
     let mut condition = condition_of(step, path)?;
     if let Some(condition) = &mut condition {
         let enabled = inner.iter().filter(|step| step.enabled);
-        let mut policies = enabled.filter_map(|step| find(&step.policy));
-        condition.guards_access = policies.any(|policy| policy.declaration().restricts_mcp());
+        for declared in enabled.filter_map(|step| Some(find(&step.policy)?.declaration())) {
+            condition.guards_access |= declared.restricts_mcp();
+            condition.guards_request |=
+                declared.protection != Protection::None && condition.mentions("request");
+        }
     }
     Ok(condition)
 }

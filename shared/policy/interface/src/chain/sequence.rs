@@ -52,7 +52,9 @@ impl Chain {
     /// the future stops the chain between two steps or inside an asynchronous one.
     pub async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
         for step in &self.steps {
-            let outcome = if let Some(tracer) = &services.step_tracer {
+            let outcome = if step.may_guard_mcp_path(phase, exchange) {
+                Box::pin(step.run_for_mcp(exchange, services)).await
+            } else if let Some(tracer) = &services.step_tracer {
                 tracer.run(step, phase, exchange, services).await
             } else if exchange.effort(step.needs) == CostEstimate::Small {
                 step.run(phase, exchange, services).await

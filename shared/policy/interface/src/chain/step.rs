@@ -77,6 +77,43 @@ impl CompiledStep {
         }
     }
 
+    #[inline]
+    pub(super) fn may_guard_mcp_path(&self, phase: Phase, exchange: &Exchange) -> bool {
+        self.condition
+            .as_ref()
+            .is_some_and(|condition| condition.guards_request)
+            && phase == Phase::Request
+            && exchange.mcp().is_some()
+    }
+
+    /// Runs a request step on the MCP message if its condition selects the MCP path, and else on the request.
+    pub(super) async fn run_for_mcp(
+        &self,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        let effort = exchange
+            .to_mcp_message()
+            .map_or(CostEstimate::Small, |message| message.effort(self.needs));
+        let selecting =
+            exchange.run_or_offload(services, effort, &self.condition, |condition, exchange| {
+                exchange.mcp_message_selected_by(condition.as_ref()?)
+            });
+        let mut message = match selecting.await {
+            Ok(message) => message,
+            Err(error) => return Outcome::Fail(error.into()),
+        };
+        let target = message.as_mut().unwrap_or(exchange);
+        let outcome = match &services.step_tracer {
+            Some(tracer) => tracer.run(self, Phase::Request, target, services).await,
+            None => self.execute(Phase::Request, target, services).await,
+        };
+        if let Some(message) = message {
+            exchange.merge_mcp_message(message);
+        }
+        outcome
+    }
+
     /// Runs a step that does no I/O.
     fn run_inline(&self, phase: Phase, exchange: &mut Exchange) -> Outcome {
         if !self.applies(exchange) {

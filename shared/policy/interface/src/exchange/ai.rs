@@ -3,7 +3,7 @@
 use std::{fmt::Debug, sync::Arc};
 
 use bytes::Bytes;
-use http::{HeaderValue, Method, header::CONTENT_TYPE};
+
 use tidegate_llm::Assumptions;
 use tidegate_mcp::{ListFilter, Message};
 
@@ -71,24 +71,6 @@ pub trait TokenBudget: Debug + Send + Sync {
 }
 
 impl Exchange {
-    /// Returns a copy whose request is the MCP message on the MCP path. It keeps the current headers, which steps may have
-    /// verified.
-    #[must_use]
-    pub fn to_mcp_message(&self) -> Option<Self> {
-        let call = self.mcp()?;
-        let (path, mut copy) = (call.path.clone()?, self.clone());
-        let request = &mut copy.request;
-        request.path = path;
-        if let Some(body) = &call.replaced_body {
-            request.method = Method::POST;
-            request
-                .headers
-                .set(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-            request.content.set(body.clone());
-        }
-        Some(copy)
-    }
-
     /// Returns the request of an MCP client, if this is one.
     #[must_use]
     pub fn mcp(&self) -> Option<&McpCall> {

@@ -10,6 +10,7 @@ mod field_kind;
 mod header_name;
 mod headers;
 mod lines;
+mod mcp_message;
 mod path;
 mod path_interpretations;
 mod query;

@@ -18,7 +18,6 @@ use crate::{
     configuration::normalized,
     registry::find,
     routing::shared_policy_group::{PolicyGroups, phase_of},
-    support::path_condition::is_false_for_path,
     validate::flows::NEEDS_MCP,
 };
 
@@ -33,8 +32,6 @@ const WORK_PER_STEP: usize = 2048;
 pub(super) struct Rules<'a> {
     api: Option<ApiKind>,
     has_mcp: bool,
-    /// The path on which a proxy API offers tools.
-    tools_path: Option<String>,
     flows_by_policy: HashMap<&'a str, Vec<&'a Flow>>,
     /// Whether an earlier step may have authenticated a user.
     has_user: bool,
@@ -79,9 +76,6 @@ impl<'a> Rules<'a> {
         Self {
             api: api.map(|api| api.kind),
             has_mcp: api.is_some_and(|api| api.mcp().is_some()),
-            tools_path: api
-                .filter(|api| api.kind == ApiKind::Proxy)
-                .and_then(|api| Some(api.mcp()?.ok()?.path)),
             flows_by_policy,
             has_user: false,
             work: 0,
@@ -145,9 +139,6 @@ impl<'a> Rules<'a> {
             report.protection.is_protective() && declaration.api_types != ApiTypes::Kafka;
         if found.is_protective {
             found.notices.extend(failing_step_conditions(placed));
-            if !declaration.restricts_mcp() {
-                found.notices.extend(self.skipped_by_tool_calls(placed));
-            }
         }
         found
     }
@@ -166,24 +157,6 @@ impl<'a> Rules<'a> {
             (ApiTypes::Llm, _) => runs.then_some("an API of type llm-proxy"),
             (ApiTypes::Mcp, _) => (runs && !self.has_mcp).then_some(NEEDS_MCP),
         }
-    }
-
-    /// Warns of a protective step whose condition selects the MCP path, which the request of a tool does not have.
-    pub(super) fn skipped_by_tool_calls(&self, placed: &PlacedStep<'_>) -> Option<Notice> {
-        let (path, source) = (
-            self.tools_path.as_deref()?,
-            placed.step.condition.as_deref()?,
-        );
-        (!path.is_empty() && source.contains(path) && !is_false_for_path(source, path)).then(|| {
-            let message = format!(
-                "a tool call has the path of its tool instead of {path}, so it can skip this step"
-            );
-            Notice::new(
-                NoticeCode::SkippedByToolCalls,
-                format!("{}.condition", placed.path),
-                message,
-            )
-        })
     }
 
     /// Warns of a step that needs the caller, and runs before the plans.

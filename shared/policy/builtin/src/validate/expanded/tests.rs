@@ -12,9 +12,8 @@ fn step(policy: &str, configuration: &Value) -> Value {
 }
 
 fn api(kind: &str, mode: &str, flows: &Value) -> Api {
-    let (entrypoint, kind) = (kind, if kind == "mcp" { "proxy" } else { kind });
     let listener =
-        json!({"type": "http", "paths": [{"path": "/a"}], "entrypoints": [{"type": entrypoint}]});
+        json!({"type": "http", "paths": [{"path": "/a"}], "entrypoints": [{"type": kind}]});
     Api::from_canonical(&json!({
         "id": "a", "name": "a", "apiVersion": "1", "type": kind, "listeners": [listener],
         "resources": [{"name": "c", "type": "cache"}], "flowExecution": {"mode": mode}, "flows": flows,
@@ -75,7 +74,6 @@ fn a_step_has_the_same_findings_inline_and_in_a_group() {
         step("latency", &json!({})),
     );
     let conditional = json!({"policy": "rbac", "condition": CAN_FAIL});
-    let on_mcp = |test| json!({"policy": "rbac", "condition": format!("{{#request.pathInfo {test} '/mcp'}}")});
     let (blocked, best, all) = ("misplaced-step", "best-match", "default");
     for (kind, mode, selectors, step, expected) in [
         ("mcp-proxy", all, &path("/"), &acl, ""),
@@ -92,8 +90,6 @@ fn a_step_has_the_same_findings_inline_and_in_a_group() {
         ("proxy", all, &path("/:any"), &login, ""),
         ("proxy", all, &none, &conditional, "condition-can-fail"),
         ("proxy", all, &condition, &filter, "condition-can-fail"),
-        ("mcp", all, &none, &on_mcp("=="), "skipped-by-tool-calls"),
-        ("mcp", all, &none, &on_mcp("!="), ""),
         ("proxy", all, &condition, &latency, ""),
     ] {
         let with = |step: &Value| {

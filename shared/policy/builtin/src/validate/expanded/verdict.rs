@@ -158,7 +158,6 @@ impl Verdict {
         }
         if is_protective {
             self.warn(failing_step_conditions(reference).chain(failing_flow_condition(reference)));
-            self.warn(rules.skipped_by_tool_calls(reference));
         }
     }
 

@@ -118,7 +118,7 @@ impl EitherHalf for Validation {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        if exchange.mcp().is_some_and(|call| call.is_local) {
+        if exchange.is_message_for_edge() {
             return Progress::waiting(async { Outcome::Continue });
         }
         match &self.source {
