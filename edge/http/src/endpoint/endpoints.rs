@@ -111,7 +111,13 @@ impl Endpoints {
         random: &mut impl RngCore,
     ) -> Option<Destination<'_>> {
         let Some(caller) = caller.filter(|_| !self.rules.is_empty()) else {
-            let endpoint = self.groups.get(position.unwrap_or(0))?.next(random)?;
+            let group = self.groups.get(position.unwrap_or(0))?;
+            let untried = caller
+                .filter(|caller| !caller.tried.is_empty())
+                .and_then(|caller| {
+                    group.select(Affinity::default(), |one| !caller.has_tried(one), random)
+                });
+            let endpoint = untried.or_else(|| group.next(random))?;
             return Some(Destination::of(endpoint, None));
         };
         let (group, endpoint) = match (position, &self.split) {

@@ -31,6 +31,14 @@ pub struct Caller<'a> {
     pub tried: &'a [Arc<CompiledEndpoint>],
 }
 
+impl Caller<'_> {
+    pub(super) fn has_tried(self, endpoint: &CompiledEndpoint) -> bool {
+        self.tried
+            .iter()
+            .any(|tried| std::ptr::eq(&**tried, endpoint))
+    }
+}
+
 /// An expression whose value is hashed.
 #[derive(Debug)]
 pub(super) struct RoutingKey(Template);
@@ -147,10 +155,7 @@ impl<'e> RuledGroup<'e> {
         let now_ms = self.rules.ejector.as_ref().map(|_| now_ms());
         move |endpoint| {
             !now_ms.is_some_and(|now_ms| endpoint.outlier.is_ejected(now_ms))
-                && !caller
-                    .tried
-                    .iter()
-                    .any(|tried| std::ptr::eq(&**tried, endpoint))
+                && !caller.has_tried(endpoint)
         }
     }
 

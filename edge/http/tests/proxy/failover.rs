@@ -44,6 +44,21 @@ fn fails_over_from_dead_endpoint() {
 }
 
 #[test]
+fn a_retry_goes_to_another_endpoint_whatever_the_algorithm() {
+    let (dead, alive) = (Upstream::scripted(|_, _| false), Upstream::echo("alive"));
+    for algorithm in ["random", "weighted-round-robin", "weighted-random"] {
+        let mut definition = with_failover(&[&dead.url(), &alive.url()], json!({"maxRetries": 1}));
+        let group = &mut definition["endpointGroups"][0];
+        group["loadBalancer"] = json!({"type": algorithm});
+        group["endpoints"][0]["weight"] = json!(9);
+        let edge = Edge::serving(vec![definition]);
+        for _ in 0..20 {
+            assert_eq!(get(edge.address, "/a", &[]).status, 200, "{algorithm}");
+        }
+    }
+}
+
+#[test]
 fn slow_call_is_retried_with_body() {
     let (slow, quick) = (Upstream::silent(), Upstream::echo("quick"));
     let settings = json!({"slowCallDuration": 1000});

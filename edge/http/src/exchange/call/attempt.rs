@@ -95,6 +95,17 @@ pub(in crate::exchange) async fn attempt(
     follow: impl FnOnce(&mut ExchangeResponse, &mut Body),
 ) -> Result<(), AttemptError> {
     let (gateway, backend) = (transfer.gateway, transfer.route.backend);
+    // Recorded only now, so that a request with one attempt allocates nothing.
+    if let Some(last) = transfer
+        .called
+        .as_ref()
+        .filter(|last| last.destination.group.is_none())
+    {
+        transfer
+            .balancing
+            .tried
+            .push(Arc::clone(&last.destination.endpoint));
+    }
     let destination = transfer
         .balancing
         .next(exchange, gateway, &backend.endpoints);

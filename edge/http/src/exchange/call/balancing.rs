@@ -13,7 +13,7 @@ use crate::{
 /// What decides the endpoint of a request, besides the rules of its backend.
 #[derive(Default)]
 pub(in crate::exchange) struct Balancing<'s> {
-    /// The endpoints of all attempts, if the backend has balancing rules.
+    /// The endpoints of earlier attempts.
     pub(super) tried: Vec<Arc<CompiledEndpoint>>,
     pinned: Option<Box<Destination<'s>>>,
     /// A choice for the next attempt, with the value of `request.endpoint` that it was made for.
