@@ -180,6 +180,11 @@ pub trait InlinePolicy: Send + Sync {
 
 /// A policy that may wait.
 pub trait AsyncPolicy: Send + Sync {
+    /// Returns whether the heads show that the step would do nothing. A stream then passes it without being buffered.
+    fn ignores(&self, _exchange: &Exchange) -> bool {
+        false
+    }
+
     /// Runs before the endpoint is called.
     fn on_request<'a>(
         &'a self,

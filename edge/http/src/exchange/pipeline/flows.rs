@@ -89,6 +89,10 @@ impl RequestPipeline<'_> {
         position: usize,
     ) -> Result<(), Interruption> {
         if flows.needs(position).request_content {
+            if self.exchange.request.is_stream() && self.exchange.request.content.bytes().is_none()
+            {
+                return Box::pin(self.run_on_stream(flows, position, Phase::Request)).await;
+            }
             self.transfer.buffer_request(&mut self.exchange).await?;
         }
         self.run_flow(flows, position, Phase::Request).await
@@ -105,6 +109,10 @@ impl RequestPipeline<'_> {
                 self.transfer.set_endpoint_attribute(&mut self.exchange);
             }
             if flows.needs(position).response_content {
+                if self.exchange.response.is_stream() {
+                    Box::pin(self.run_on_stream(flows, position, Phase::Response)).await?;
+                    continue;
+                }
                 let bytes_max = self.transfer.bytes_max();
                 self.transfer
                     .buffer_response(&mut self.exchange, bytes_max)

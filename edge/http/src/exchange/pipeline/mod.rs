@@ -11,6 +11,7 @@ mod push;
 mod record;
 mod response;
 mod state;
+mod streams;
 mod traced;
 
 pub(crate) use self::traced::TraceOutcome;

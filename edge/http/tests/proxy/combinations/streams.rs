@@ -111,6 +111,21 @@ fn failover_passes_the_first_event() {
 }
 
 #[test]
+fn a_step_that_does_not_apply_to_a_stream_passes_the_first_event() {
+    for (policy, condition) in [
+        ("json-validation", "{#request.pathInfo == '/other'}"),
+        ("json-threat-protection", ""),
+    ] {
+        let mut example = Example::of(policy);
+        example.declaration.body = BodyUse::Streams;
+        example.step["condition"] = json!(condition);
+        for place in [Place::Api, Place::Group] {
+            assert_eq!(held_streams(&example, place, TIMEOUT), [""; 0], "{policy}");
+        }
+    }
+}
+
+#[test]
 fn every_declared_use_of_the_body_agrees_with_the_example() {
     assert_for_all(contradictions);
 }

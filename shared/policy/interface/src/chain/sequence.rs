@@ -50,8 +50,23 @@ impl Chain {
     ///
     /// The phases of native connections have no exchange and continue immediately. Dropping
     /// the future stops the chain between two steps or inside an asynchronous one.
-    pub async fn run(&self, phase: Phase, exchange: &mut Exchange, services: &Services) -> Outcome {
-        for step in &self.steps {
+    pub fn run(
+        &self,
+        phase: Phase,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> impl Future<Output = Outcome> {
+        Self::run_steps(&self.steps, phase, exchange, services)
+    }
+
+    /// Runs a part of a chain, as [`Self::run`] does.
+    pub async fn run_steps(
+        steps: &[CompiledStep],
+        phase: Phase,
+        exchange: &mut Exchange,
+        services: &Services,
+    ) -> Outcome {
+        for step in steps {
             let outcome = if step.may_guard_mcp_path(phase, exchange) {
                 Box::pin(step.run_for_mcp(exchange, services)).await
             } else if let Some(tracer) = &services.step_tracer {

@@ -129,6 +129,18 @@ impl CompiledStep {
         }
     }
 
+    /// Returns whether it is known without a body that the step would do nothing.
+    #[must_use]
+    pub fn ignores(&self, exchange: &Exchange) -> bool {
+        let is_decidable = self.condition.as_ref().is_some_and(|condition| {
+            let needs = condition.needs();
+            needs.without_cost() == Requirements::NONE
+                && exchange.effort(needs) == CostEstimate::Small
+        });
+        matches!(&self.policy, CompiledPolicy::Async(policy) if policy.ignores(exchange))
+            || (is_decidable && !self.applies(exchange))
+    }
+
     /// Whether the condition holds; a step without one always runs.
     fn applies(&self, exchange: &Exchange) -> bool {
         let condition = self.condition.as_ref();

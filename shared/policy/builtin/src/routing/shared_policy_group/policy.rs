@@ -135,6 +135,10 @@ impl KafkaPolicy for Group {
 }
 
 impl AsyncPolicy for Group {
+    fn ignores(&self, exchange: &Exchange) -> bool {
+        self.chain.steps().iter().all(|step| step.ignores(exchange))
+    }
+
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,

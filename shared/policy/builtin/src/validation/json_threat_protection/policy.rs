@@ -52,6 +52,11 @@ struct ThreatStep {
 }
 
 impl AsyncPolicy for ThreatStep {
+    fn ignores(&self, exchange: &Exchange) -> bool {
+        let types = || media_types(&exchange.request.headers);
+        types().any(|kind| !kind.is_empty()) && !types().any(|kind| kind.ends_with("json"))
+    }
+
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,
