@@ -108,3 +108,23 @@ fn an_encrypted_value_does_not_open_in_another_api() -> anyhow::Result<()> {
     assert!(output_text.contains("encryptable: true"), "{output_text}");
     Ok(())
 }
+
+#[test]
+fn request_records_mask_an_encrypted_property() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample"])?;
+    let upstream = Upstream::start("hello")?;
+    let address = upstream.address().to_string();
+    let properties = PROPERTIES.replace("SECRET", SECRET).replace(
+        "{#properties['token']}",
+        "{T(Integer).parseInt(#properties['token'])}",
+    );
+    let definition = keyless_with("Vault", "/vault", upstream.address(), &properties)
+        .replace(&address, &format!("{address}/bot{{#properties['token']}}"));
+    system.deploy("vault.yaml", &definition)?;
+    http::get(system.edge(0)?, "/vault")?;
+    let records = tidegate_testkit::wait_for("the record", || {
+        Ok(Some(system.ok(&["logs", "Vault", "-o", "json"])?).filter(|text| text.contains("/bot")))
+    })?;
+    assert!(!records.contains(SECRET), "{records}");
+    Ok(())
+}

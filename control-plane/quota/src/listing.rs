@@ -1,6 +1,6 @@
 //! Lists and describes the counters that this node owns.
 
-use std::{cmp::Reverse, collections::BinaryHeap, sync::Arc};
+use std::{borrow::Cow, cmp::Reverse, collections::BinaryHeap, sync::Arc};
 
 use tidegate_proto::admin::v1::{
     GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, QuotaEdge,
@@ -45,7 +45,7 @@ impl Quotas {
         let mut total = 0;
         let mut fullest: BinaryHeap<Reverse<Ranked>> = BinaryHeap::with_capacity(limit + 1);
         self.owned_shards.for_each(|summary, key| {
-            if summary.tenant != tenant.id || !filter.matches(key) {
+            if summary.tenant != tenant.id || !filter.matches(&masked(key)) {
                 return;
             }
             total += 1;
@@ -115,7 +115,7 @@ impl Quotas {
 
     fn render(&self, summary: &CounterSummary, key: &str, environment: &str) -> Quota {
         Quota {
-            key: key.to_owned(),
+            key: masked(key).into_owned(),
             id: summary.counter.to_string(),
             environment: environment.to_owned(),
             limit: summary.limit,
@@ -126,6 +126,29 @@ impl Quotas {
             ..Quota::default()
         }
     }
+}
+
+/// Masks the credentials in the key of a limit that counts by `Authorization`, because viewers can list counters.
+fn masked(key: &str) -> Cow<'_, str> {
+    let starts = key.match_indices(' ').map(|(at, _)| at + 1);
+    let has_scheme = |start: &usize| {
+        ["bearer ", "basic "].iter().any(|scheme| {
+            key.as_bytes()[start.saturating_sub(scheme.len())..*start]
+                .eq_ignore_ascii_case(scheme.as_bytes())
+        })
+    };
+    // A JWT begins with the encoding of `{"`.
+    let Some(start) = starts.filter(has_scheme).chain(key.find("eyJ")).min() else {
+        return key.into();
+    };
+    // The policy and the period follow the value.
+    let end = key
+        .rmatch_indices(':')
+        .nth(1)
+        .map(|(at, _)| at)
+        .filter(|end| *end > start)
+        .unwrap_or(key.len());
+    format!("{}*****{}", &key[..start], &key[end..]).into()
 }
 
 /// Applies the default and the maximum to the requested limit.
@@ -164,5 +187,19 @@ impl PartialOrd for Ranked {
 impl Ord for Ranked {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         (self.rank, &self.quota.id).cmp(&(other.rank, &other.quota.id))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn credentials_in_keys_are_masked() {
+        for (key, expected) in [
+            ("p/s:BEARER a:b:rl:3/1m", "p/s:BEARER *****:rl:3/1m"),
+            ("p:eyJh.eyJz.c:q:1d", "p:*****:q:1d"),
+            ("p:Zoé A:q:1d", "p:Zoé A:q:1d"),
+        ] {
+            assert_eq!(super::masked(key), expected);
+        }
     }
 }

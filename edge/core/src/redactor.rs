@@ -82,10 +82,36 @@ pub fn literal_secrets<'d>(
             fingerprints.extend(Fingerprint::all_of(value));
         }
     };
+    let mut in_queries = Vec::new();
     for (kind, document) in documents {
         visit_secrets(kind, document, &mut add);
+        find_in_queries(document, &mut in_queries);
     }
+    fingerprints.extend(in_queries.into_iter().flat_map(Fingerprint::all_of));
     (!fingerprints.is_empty()).then(|| Box::new(fingerprints.into_iter().collect()))
+}
+
+/// Finds the literal values of query parameters that are named like a secret.
+fn find_in_queries<'d>(value: &'d Value, found: &mut Vec<&'d str>) {
+    match value {
+        Value::Array(items) => items.iter().for_each(|item| find_in_queries(item, found)),
+        Value::Object(fields) => fields
+            .values()
+            .for_each(|field| find_in_queries(field, found)),
+        Value::String(url) if url.contains("://") && !url.contains('\n') => {
+            let parameters = url
+                .split(['?', '&'])
+                .skip(1)
+                .filter_map(|one| one.split_once('='));
+            let secrets = parameters.filter(|(name, value)| {
+                SecretName::Certain.matches(name)
+                    && value.len() >= VALUE_BYTES_MIN
+                    && !value.contains('{')
+            });
+            found.extend(secrets.map(|(_, value)| value));
+        }
+        _ => {}
+    }
 }
 
 /// Redacts values by their name, and wherever a policy has copied a value that had such a name.
@@ -237,6 +263,14 @@ impl fmt::Debug for Redactor {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_secret_in_the_query_of_a_url_is_masked() {
+        let document =
+            serde_json::json!({"flows": [{"url": "https://a/b?format=compact&token=hunter22"}]});
+        let masker = literal_secrets([(Kind::Organization, &document)]).unwrap();
+        assert_eq!(masker.mask("compact hunter22"), "compact *****");
+    }
 
     #[test]
     fn logs_keep_the_attributes_of_a_cookie_and_short_values() {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use tidegate_expression::{Text, Value, ValueMap};
 use tidegate_model::{ApiObject, api::Api};
 use tidegate_policy::ApiInfo;
+use tidegate_secret::Fingerprint;
 
 use super::{
     rejection::ApiRejection,
@@ -70,6 +71,9 @@ fn base_info(object: &ApiObject, api: &Api) -> ApiInfo {
             Value::from(property.value.as_str()),
         );
     }
+    let encrypted = api.properties.iter().filter(|property| property.encrypted);
+    let fingerprints =
+        Vec::from_iter(encrypted.flat_map(|property| Fingerprint::all_of(&property.value)));
     let mut endpoints = ValueMap::new();
     for group in &api.endpoint_groups {
         let names = group.endpoints.iter().map(|endpoint| &endpoint.name);
@@ -87,6 +91,8 @@ fn base_info(object: &ApiObject, api: &Api) -> ApiInfo {
         organization: Text::constant(DEFAULT_ORGANIZATION),
         environment: object.environment.as_str().into(),
         properties: Arc::new(properties),
+        property_masker: (!fingerprints.is_empty())
+            .then(|| Arc::new(fingerprints.into_iter().collect())),
         endpoints: Arc::new(endpoints),
         targets: Arc::default(),
         dictionaries: Arc::new(ValueMap::new()),

@@ -94,6 +94,7 @@ fn client(user: &str) -> KafkaConnection {
         resources: Arc::default(),
         secrets: None,
         session_key: None,
+        property_masker: None,
     };
     let node = NodeInfo {
         id: "edge".into(),

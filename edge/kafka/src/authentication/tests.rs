@@ -178,6 +178,7 @@ pub(super) fn access_by(
         resources: Arc::default(),
         secrets: None,
         session_key: None,
+        property_masker: None,
     };
     let terms = AccessConfig {
         info: Arc::new(api_info),

@@ -45,6 +45,7 @@ fn exchange() -> Exchange {
         resources: Arc::default(),
         secrets: None,
         session_key: None,
+        property_masker: None,
     };
     let node = NodeInfo {
         id: "edge-1".into(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use tidegate_expression::{Lookup, Segment, Text, Value, ValueMap};
-use tidegate_secret::ApiSecrets;
+use tidegate_secret::{ApiSecrets, Masker};
 
 use crate::{resource::Resources, session_key::SessionKey};
 
@@ -23,6 +23,8 @@ pub struct ApiInfo {
     pub environment: Text,
     /// Properties by key.
     pub properties: Arc<ValueMap>,
+    /// Finds the values of its encrypted properties, if it has any.
+    pub property_masker: Option<Arc<Masker>>,
     /// Endpoint and group names as `#endpoints` exposes them: name → `name:`.
     pub endpoints: Arc<ValueMap>,
     /// URLs of HTTP endpoints by name, for side calls such as shadowing.
@@ -75,6 +77,15 @@ pub struct NodeInfo {
 }
 
 impl ApiInfo {
+    /// Masks the values of encrypted properties in a text for a log or a record.
+    #[must_use]
+    pub fn masked(&self, mut text: String) -> String {
+        if let Some(masker) = &self.property_masker {
+            masker.mask_in_place(&mut text);
+        }
+        text
+    }
+
     /// Resolves the path and the key of `#secrets.get`.
     #[must_use]
     pub fn lookup_secret(&self, path: &[Segment]) -> Lookup {

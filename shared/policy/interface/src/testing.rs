@@ -55,6 +55,7 @@ pub(crate) fn exchange(target: &'static str) -> Exchange {
         resources: Arc::default(),
         secrets: None,
         session_key: None,
+        property_masker: None,
     };
     let node = NodeInfo {
         id: "edge-1".into(),

@@ -147,6 +147,10 @@ fn is_secret_name(name: &str) -> bool {
 fn has_credentials(text: &str) -> bool {
     let after_scheme = text.split_once("://").map_or("", |(_, rest)| rest);
     after_scheme.contains(['@', '?'])
+        || (text.starts_with('/')
+            && text
+                .split_once('?')
+                .is_some_and(|(_, query)| query.contains('=')))
         || text.contains("LoginModule")
         || text.contains("PRIVATE KEY")
         || tidegate_sealing::is_sealed(text)

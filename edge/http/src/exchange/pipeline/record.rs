@@ -78,7 +78,7 @@ impl RequestPipeline<'_> {
             status: status.as_u16(),
             remote_address: Some(exchange.request.remote_address.to_string()),
             local_address: Some(exchange.request.local_address.ip()),
-            endpoint: called.map(endpoint_url),
+            endpoint: called.map(|called| exchange.api.masked(endpoint_url(called))),
             endpoint_response_time_ms: endpoint_time.map(millis),
             gateway_response_time_ms: millis(elapsed),
             gateway_latency_ms: millis(elapsed.saturating_sub(endpoint_time.unwrap_or_default())),
@@ -93,7 +93,8 @@ impl RequestPipeline<'_> {
                 }
                 None if self.tolerated_errors().is_empty() => None,
                 None => Some(self.tolerated_errors().join("; ")),
-            },
+            }
+            .map(|message| exchange.api.masked(message)),
             gateway: Arc::from(exchange.node.id.as_str()),
             ..AccessRecord::default()
         })

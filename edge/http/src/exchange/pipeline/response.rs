@@ -53,7 +53,11 @@ impl RequestPipeline<'_> {
         }
         if let Some(cause) = &failure.cause {
             let api = self.exchange.api.id.as_str();
-            tracing::debug!(cause, tidegate.api.id = api, "request failed");
+            tracing::debug!(
+                cause = self.exchange.api.masked(cause.clone()),
+                tidegate.api.id = api,
+                "request failed"
+            );
         }
         self.transfer.set_endpoint_attribute(&mut self.exchange);
         let templates = &self.transfer.route.served.api.templates;

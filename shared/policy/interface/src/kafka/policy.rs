@@ -77,6 +77,7 @@ impl Chain {
         for step in self.steps() {
             let steps = step.bind(connection).map_err(|error| BindError {
                 field: format!("{}: {}", step.name, error.field),
+                found: connection.api.masked(error.found),
                 ..error
             })?;
             bound.extend(steps);
