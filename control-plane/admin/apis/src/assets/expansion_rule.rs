@@ -112,7 +112,7 @@ impl Impact<'_, '_> {
                 after
                     .notices
                     .retain(|notice| !before.notices.contains(notice));
-                self.add(asset, &deployed.api, ids.len() - 1, after)?;
+                self.add(&deployed.api, ids.len() - 1, after)?;
             }
         }
         Ok(())
@@ -131,20 +131,14 @@ impl Impact<'_, '_> {
             if let Op::Deploy(op) = op
                 && let Ok(api) = Api::from_canonical(&parse(&op.object)?["definition"])
             {
-                self.add(asset, &api, 0, check_expanded(&api, shared).shared)?;
+                self.add(&api, 0, check_expanded(&api, shared).shared)?;
             }
         }
         Ok(())
     }
 
     /// Adds the findings about an API, which `others` more APIs have too.
-    fn add(
-        &mut self,
-        asset: &Asset,
-        api: &Api,
-        others: usize,
-        mut verdict: Verdict,
-    ) -> Result<(), AdminError> {
+    fn add(&mut self, api: &Api, others: usize, mut verdict: Verdict) -> Result<(), AdminError> {
         let is_readable = self.may(api.id.as_str(), Action::Read)?;
         let mut subject = match is_readable {
             true => format!("the API {:?}", api.name),
@@ -176,7 +170,7 @@ impl Impact<'_, '_> {
                     .iter()
                     .any(|known| notice.message.ends_with(&known.message))
         });
-        verdict.notices.extend(unprotected(asset, api));
+
         for mut notice in verdict.into_warnings() {
             let path = std::mem::take(&mut notice.path);
             notice.message = match is_readable && !path.is_empty() {
@@ -216,31 +210,6 @@ impl Impact<'_, '_> {
         };
         Ok(self.write.principal.may(&target, permission, action)?)
     }
-}
-
-/// Warns that the organisation's protective steps do not reach an API.
-fn unprotected(asset: &Asset, api: &Api) -> Option<Notice> {
-    let Asset::Organization(organization) = asset else {
-        return None;
-    };
-    let flows = organization
-        .flows
-        .iter()
-        .filter(|flow| flow.enabled && !api.runs_organization_flows());
-    let steps = flows
-        .flat_map(|flow| &flow.request)
-        .filter(|step| step.enabled);
-    let policy = steps
-        .filter_map(|step| tidegate_policies::find(&step.policy))
-        .find(|policy| policy.declaration().protection.is_protective())?;
-    let message = format!(
-        "{} does not run, because the organisation's flows are only for HTTP",
-        policy.name()
-    );
-    Some(
-        Notice::new(NoticeCode::NoEffect, "", message)
-            .with_remedy("Protect Kafka and TCP APIs by their own settings, or by a firewall."),
-    )
 }
 
 fn parse(document: &[u8]) -> Result<Value, AdminError> {

@@ -93,6 +93,12 @@ impl Template {
         matches!(self.parts, Parts::Literal(_))
     }
 
+    /// Returns `true` if the template has more than one expression, or text beside one.
+    #[must_use]
+    pub fn is_mixed(&self) -> bool {
+        matches!(self.parts, Parts::Mixed(_))
+    }
+
     /// Returns the text if it has no expression.
     #[must_use]
     pub fn as_literal(&self) -> Option<&str> {

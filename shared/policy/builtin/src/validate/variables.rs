@@ -99,6 +99,7 @@ pub fn expression_notices(document: &Value) -> Vec<Notice> {
     let is_kafka = document["type"] == "native" || document["apiType"] == "native";
     let mut checker = Checker {
         variables: expression_variables(is_kafka),
+        is_kafka,
         notices: Vec::new(),
     };
     for part in PARTS {
@@ -115,6 +116,7 @@ pub fn expression_variables(is_kafka: bool) -> Vec<Variable> {
 
 struct Checker {
     variables: Vec<Variable>,
+    is_kafka: bool,
     notices: Vec<Notice>,
 }
 
@@ -161,7 +163,25 @@ impl Checker {
             let message = "the condition is plain text, so it is always false; an expression is in braces, and begins with #, ( or T(, as in {(!…)}";
             self.add(NoticeCode::ConditionWithoutBraces, path, message.to_owned());
         } else {
+            self.condition_in_braces(text, path);
             self.template(text, path);
+        }
+    }
+
+    fn condition_in_braces(&mut self, text: &str, path: &str) {
+        let Ok(template) = Template::compile(text) else {
+            return;
+        };
+        if template.is_mixed() {
+            let message = "the condition has text outside its braces, so its value is a text and not true or false; put all of it inside one pair of braces";
+            self.add(NoticeCode::ConditionWithoutBraces, path, message.to_owned());
+        }
+        let is_of_flow = path.contains(".selectors[");
+        let is_of_connection =
+            self.is_kafka && path.ends_with(".condition") && !path.contains(".configuration");
+        if (is_of_flow || is_of_connection) && template.mentions("message") {
+            let message = "the condition is evaluated before there is a #message, so it fails; test messages in the `messageCondition` of a step in `publish` or `subscribe`";
+            self.add(NoticeCode::UnknownVariable, path, message.to_owned());
         }
     }
 
@@ -261,6 +281,8 @@ mod tests {
             ("{request.method == 'GET'}", "always false"),
             ("#request.methd == 'GET'", "is method"),
             ("#request.method == 'GET'", "has no braces"),
+            ("{#request.method} == 'GET'", "outside its braces"),
+            ("!{#request.ssl == null}", "outside its braces"),
         ] {
             let found = messages("proxy", &json!({"condition": condition}));
             assert!(found.contains(expected), "{condition}: {found}");
@@ -272,6 +294,8 @@ mod tests {
             )
         );
         assert_eq!(messages("native", &step), "");
+        let step = json!({"condition": "{#message.key == 'a'}"});
+        assert!(messages("native", &step).contains("before there is a #message"));
     }
 
     #[test]

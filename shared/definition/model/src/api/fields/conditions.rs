@@ -82,12 +82,42 @@ pub(super) const BELOW_LISTENER: Applies<'_> = If(&Condition {
 pub(super) const ON_MESSAGES: Applies<'_> = If(&Condition {
     code: NoticeCode::NoEffect,
     text: "in the phases `publish` and `subscribe`",
-    remedy: "Use `condition`.",
+    remedy: "Move the step there, or use a `condition` that does not read `#message`.",
     holds: |at| {
         let others = ["request", "response", "connect", "interact"];
         // The steps of a shared policy group have the phase of the group.
         !is_one_of(at.sibling("../phase"), &others)
             && at.parent.is_none_or(|step| !others.contains(&step.name))
+    },
+});
+
+pub(super) const NAMES_ENTRYPOINTS: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "to the types of the API's entrypoints",
+    remedy: "Correct the type, or add the entrypoint to a listener.",
+    holds: |at| {
+        let entrypoints =
+            || items(&at.document()["listeners"]).flat_map(|one| items(&one["entrypoints"]));
+        let mut names = items(at.value).filter_map(Value::as_str);
+        at.api_type().is_none()
+            || names.all(|name| {
+                entrypoints()
+                    .filter_map(|one| one["type"].as_str())
+                    .any(|own| own.eq_ignore_ascii_case(name))
+            })
+    },
+});
+
+pub(super) const COVERS_PHASES: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "if it lists each message phase in which the flow has steps",
+    remedy: "Add the operation, or move the steps to another flow.",
+    holds: |at| {
+        items(at.value).next().is_none()
+            || ["publish", "subscribe"].iter().all(|phase| {
+                items(at.sibling(&format!("../{phase}"))).next().is_none()
+                    || items(at.value).any(|one| is_one_of(one, &[phase]))
+            })
     },
 });
 

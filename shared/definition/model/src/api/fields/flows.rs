@@ -1,6 +1,9 @@
 //! Flows, their selectors and their steps.
 
-use super::conditions::{BELOW_LISTENER, CAN_BE_CHOSEN, IN_ORGANIZATION, ON_MESSAGES, OVER_HTTP};
+use super::conditions::{
+    BELOW_LISTENER, CAN_BE_CHOSEN, COVERS_PHASES, IN_ORGANIZATION, NAMES_ENTRYPOINTS, ON_MESSAGES,
+    OVER_HTTP,
+};
 use crate::{
     api::PathOperator,
     schema::{
@@ -53,9 +56,9 @@ object! {
         /// How the channel is compared.
         channelOperator: choice::<PathOperator>().applies(&[With("type", &["channel"])]),
         /// The directions. By default both match.
-        operations: List(&Words(&["publish", "subscribe"])).applies(&[With("type", &["channel"])]),
+        operations: List(&Words(&["publish", "subscribe"])).applies(&[With("type", &["channel"]), COVERS_PHASES]),
         /// The types of entrypoints. By default all match.
-        entrypoints: TEXTS.applies(&[With("type", &["channel"])]),
+        entrypoints: TEXTS.applies(&[With("type", &["channel"]), NAMES_ENTRYPOINTS]),
         /// An expression, such as `{#request.method == 'GET'}`.
         condition: Text.applies(&[With("type", &["condition"])]),
     }

@@ -2,6 +2,7 @@
 
 mod config;
 mod operations;
+mod patterns;
 mod policy;
 mod rule;
 #[cfg(test)]

@@ -11,6 +11,7 @@ use tidegate_policy::{
 
 use super::{
     config::{AuthorizationConfig, KafkaAclConfig, Permission},
+    patterns,
     rule::{Rule, RuleSource},
 };
 
@@ -27,7 +28,7 @@ impl PolicyKind for KafkaAcl {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(patterns::check)];
     type Config = KafkaAclConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -3,6 +3,7 @@
 //! `steps` lists every step with its place, `rules` judges one by its policy's declaration, and `verdict` addresses
 //! the findings. A rule therefore holds for a step wherever it is written.
 
+mod organization;
 mod rules;
 mod steps;
 #[cfg(test)]

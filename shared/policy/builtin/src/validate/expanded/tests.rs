@@ -170,6 +170,25 @@ fn the_organization_warns_only_the_apis_that_it_harms_and_blocks_none() {
 }
 
 #[test]
+fn an_api_is_told_of_a_protective_step_of_the_organization_that_misses_it() {
+    for (path, expected) in [("/a/admin", "selector-path"), ("/admin", "")] {
+        let flow = json!({"selectors": [{"type": "http", "path": path}], "request": [{"policy": "ip-filtering"}]});
+        let Ok(Asset::Organization(organization)) = Asset::from_canonical(
+            AssetKind::Organization,
+            &json!({"name": "o", "flows": [flow]}),
+        ) else {
+            panic!()
+        };
+        let shared = SharedFlows {
+            organization: Some(&organization),
+            ..SharedFlows::NONE
+        };
+        let found = check_expanded(&api("proxy", "default", &json!([])), shared).shared;
+        assert_eq!(codes(&found.notices), expected);
+    }
+}
+
+#[test]
 fn a_misspelt_mcp_method_blocks_the_deployment() {
     let flows = json!([{"selectors": [{"type": "mcp", "methods": ["ping", "TOOLS_CALL"]}]}]);
     let found = crate::undeployable(&api("mcp-proxy", "default", &flows));

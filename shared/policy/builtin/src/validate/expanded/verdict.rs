@@ -7,6 +7,7 @@ use tidegate_model::{
 };
 
 use super::{
+    organization::unprotected,
     rules::{Rules, failing_flow_condition, failing_step_conditions, wrong_group},
     steps::{self, Owner, PlacedStep, SharedFlows},
 };
@@ -61,6 +62,11 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
                 .with_remedy("Name each group in fewer flows."),
         );
     }
+    checked.shared.warn(
+        shared
+            .organization
+            .and_then(|organization| unprotected(api, organization)),
+    );
     if let Some(organization) = shared.organization
         && api.runs_organization_flows()
     {
