@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use crate::definitions::{TIDEGATE, keyless_with};
-use tidegate_testkit::{System, Upstream, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, http, wait_for};
 
 /// Random enough not to occur by chance.
 const SECRET: &str = "hN7fQ2vXw9Lk3RzT";
@@ -122,7 +122,7 @@ fn request_records_mask_an_encrypted_property() -> anyhow::Result<()> {
         .replace(&address, &format!("{address}/bot{{#properties['token']}}"));
     system.deploy("vault.yaml", &definition)?;
     http::get(system.edge(0)?, "/vault")?;
-    let records = tidegate_testkit::wait_for("the record", || {
+    let records = wait_for("the record", TEST_TIMEOUT, || {
         Ok(Some(system.ok(&["logs", "Vault", "-o", "json"])?).filter(|text| text.contains("/bot")))
     })?;
     assert!(!records.contains(SECRET), "{records}");

@@ -14,6 +14,7 @@ use crate::{Quotas, key_parts::KeyFilter, tenant::Tenant};
 /// Default and maximum number of counters listed.
 const LIMIT_DEFAULT: usize = 100;
 const LIMIT_MAX: usize = 1000;
+const CREDENTIAL_BYTES_MIN: usize = 8;
 
 impl Quotas {
     /// Lists this node's counters of an environment, fullest first.
@@ -130,25 +131,18 @@ impl Quotas {
 
 /// Masks the credentials in the key of a limit that counts by `Authorization`, because viewers can list counters.
 fn masked(key: &str) -> Cow<'_, str> {
-    let starts = key.match_indices(' ').map(|(at, _)| at + 1);
-    let has_scheme = |start: &usize| {
-        ["bearer ", "basic "].iter().any(|scheme| {
-            key.as_bytes()[start.saturating_sub(scheme.len())..*start]
-                .eq_ignore_ascii_case(scheme.as_bytes())
-        })
-    };
-    // A JWT begins with the encoding of `{"`.
-    let Some(start) = starts.filter(has_scheme).chain(key.find("eyJ")).min() else {
-        return key.into();
-    };
-    // The policy and the period follow the value.
-    let end = key
-        .rmatch_indices(':')
-        .nth(1)
-        .map(|(at, _)| at)
-        .filter(|end| *end > start)
-        .unwrap_or(key.len());
-    format!("{}*****{}", &key[..start], &key[end..]).into()
+    let mut previous = "";
+    let mut words = key.split([' ', ':']);
+    let credential = words.find(|word| {
+        let scheme = std::mem::replace(&mut previous, word);
+        // A JWT begins with the encoding of `{"`. A word such as `Basic plan` has no capital or padding inside.
+        (word.starts_with("eyJ") && word.contains('.'))
+            || (scheme.eq_ignore_ascii_case("bearer") && word.len() >= CREDENTIAL_BYTES_MIN)
+            || (scheme.eq_ignore_ascii_case("basic")
+                && word.len() >= CREDENTIAL_BYTES_MIN
+                && word.bytes().skip(1).any(|byte| !byte.is_ascii_lowercase()))
+    });
+    credential.map_or(key.into(), |word| key.replace(word, "*****").into())
 }
 
 /// Applies the default and the maximum to the requested limit.
@@ -195,9 +189,12 @@ mod tests {
     #[test]
     fn credentials_in_keys_are_masked() {
         for (key, expected) in [
-            ("p/s:BEARER a:b:rl:3/1m", "p/s:BEARER *****:rl:3/1m"),
+            ("p/s:BEARER 0123abcd:rl:3/1m", "p/s:BEARER *****:rl:3/1m"),
             ("p:eyJh.eyJz.c:q:1d", "p:*****:q:1d"),
-            ("p:Zoé A:q:1d", "p:Zoé A:q:1d"),
+            (
+                "p:HarveyJones Basic customer:q:1d",
+                "p:HarveyJones Basic customer:q:1d",
+            ),
         ] {
             assert_eq!(super::masked(key), expected);
         }

@@ -17,9 +17,14 @@ function textsAt(value: Json | undefined, [name, ...rest]: string[]): string[] {
   return name === undefined ? [textAt(value)].filter(Boolean) : textsAt(getIn(value, [name]), rest);
 }
 
+/** Drops the user and the query of a URL. */
+function withoutCredentials(text: string): string {
+  return text.replace(/^(\w+:\/\/)(?:[^/?]*@)?([^?]*).*/, "$1$2");
+}
+
 function list(texts: string[]): string {
   const more = texts.length > ITEMS_MAX ? ` and ${texts.length - ITEMS_MAX} more` : "";
-  return texts.slice(0, ITEMS_MAX).join(", ") + more;
+  return texts.slice(0, ITEMS_MAX).map(withoutCredentials).join(", ") + more;
 }
 
 /** "per 1 MINUTES" becomes "per minute". */
