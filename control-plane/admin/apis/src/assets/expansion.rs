@@ -165,7 +165,12 @@ pub fn apis_with_misplaced_steps(
                 .check(organization.as_ref())
                 .into_warnings()
                 .iter()
-                .any(|one| one.code == NoticeCode::MisplacedStep)
+                .any(|one| {
+                    matches!(
+                        one.code,
+                        NoticeCode::MisplacedStep | NoticeCode::MissingResource
+                    )
+                })
         {
             names.extend(ids.iter().filter_map(|id| Some(apis.get(id)?.name.clone())));
         }

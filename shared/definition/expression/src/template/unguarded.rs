@@ -146,6 +146,12 @@ impl Search {
                     }
                 }
             }
+            ExprKind::Function { name, arguments } if name == "jsonPath" => {
+                self.document(arguments, "#request.jsonContent")
+            }
+            ExprKind::Function { name, arguments } if name == "xpath" => {
+                self.document(arguments, "#request.xmlContent")
+            }
             ExprKind::Function {
                 arguments: items, ..
             }
@@ -155,6 +161,26 @@ impl Search {
             }
             | ExprKind::List(items) => items.iter().for_each(|item| self.visit(item)),
             _ => {}
+        }
+    }
+
+    /// A query fails for a document that is missing or does not parse. `parsed` is then empty, if the document is the body.
+    fn document(&mut self, arguments: &[Expr], parsed: &str) {
+        let Some(document) = arguments.first() else {
+            return;
+        };
+        arguments
+            .iter()
+            .for_each(|argument| self.operand(argument, false));
+        let entry = (
+            document.to_string(),
+            format!("{parsed} instanceof T(java.util.Map) && {parsed}.size() > 0"),
+        );
+        if entry.0 == "#request.content"
+            && !self.typed.iter().any(|known| known == parsed)
+            && !self.found.contains(&entry)
+        {
+            self.found.push(entry);
         }
     }
 
@@ -330,6 +356,20 @@ mod tests {
                 assert_eq!(evaluate(&safe), Some(if_missing), "{safe}");
                 assert!(UnguardedValues::of_condition(&safe).is_none(), "{safe}");
             }
+        }
+    }
+
+    #[test]
+    fn a_query_needs_its_document() {
+        for source in [
+            "{#jsonPath(#request.content, '$.a') != 1}",
+            "{#xpath(#request.content, '/a') != 'b'}",
+            "{#jsonPath(#context.attributes['oauth.payload'], '$.sub') != 'root'}",
+        ] {
+            let safe = UnguardedValues::of_condition(source)
+                .expect(source)
+                .guarded(true);
+            assert!(UnguardedValues::of_condition(&safe).is_none(), "{safe}");
         }
     }
 
