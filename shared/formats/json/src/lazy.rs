@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 
-use crate::{Document, tolerant::may_have};
+use crate::{Document, tolerant::lenient_text};
 
 /// A text that should be JSON. Its clones share the result of parsing.
 #[derive(Clone, Debug)]
@@ -15,6 +15,7 @@ struct Shared {
     text: Bytes,
     parsed: OnceLock<serde_json::Result<Document>>,
     tolerant: OnceLock<Option<Box<Document>>>,
+    lenient_text: OnceLock<Option<String>>,
 }
 
 impl LazyDocument {
@@ -25,6 +26,7 @@ impl LazyDocument {
             text,
             parsed: OnceLock::new(),
             tolerant: OnceLock::new(),
+            lenient_text: OnceLock::new(),
         }))
     }
 
@@ -48,7 +50,20 @@ impl LazyDocument {
     /// `None` stands for any value.
     #[must_use]
     pub fn may_hide(&self, name: Option<&str>) -> bool {
-        self.tolerant().is_none() && may_have(&self.0.text, name)
+        let read = || {
+            self.tolerant()
+                .is_none()
+                .then(|| lenient_text(&self.0.text))?
+        };
+        let Some(text) = self.0.lenient_text.get_or_init(read) else {
+            return false;
+        };
+        name.is_none_or(|name| {
+            text.match_indices(name).any(|(at, _)| {
+                !text[..at].ends_with(char::is_alphanumeric)
+                    && !text[at + name.len()..].starts_with(char::is_alphanumeric)
+            })
+        })
     }
 
     /// Returns the document.

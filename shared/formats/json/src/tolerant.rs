@@ -33,21 +33,14 @@ impl Document {
     }
 }
 
-/// Returns whether a text that does not parse may have the field `name`, or any value if that is `None`, for a server
-/// that accepts several values, comments or unquoted names.
-pub(crate) fn may_have(bytes: &[u8], name: Option<&str>) -> bool {
+/// Returns a text that does not parse without its escapes, if it may be JSON for a server that accepts several values,
+/// comments or unquoted names.
+pub(crate) fn lenient_text(bytes: &[u8]) -> Option<String> {
     let text = decode_wide(bytes).map_or_else(|| String::from_utf8_lossy(bytes), Cow::Owned);
     let start = text.trim_start_matches(|one: char| one.is_whitespace() || one == '\u{feff}');
     // Gson skips `#` comments and the prefix `)]}'`.
     let resembles_json = start.starts_with(['{', '[', '/', '#', ')']) && start.contains(['{', '[']);
-    resembles_json
-        && name.is_none_or(|name| {
-            let text = unescaped(start);
-            text.match_indices(name).any(|(at, _)| {
-                !text[..at].ends_with(char::is_alphanumeric)
-                    && !text[at + name.len()..].starts_with(char::is_alphanumeric)
-            })
-        })
+    resembles_json.then(|| unescaped(start))
 }
 
 /// Decodes `\uXXXX`, and drops other backslashes.
