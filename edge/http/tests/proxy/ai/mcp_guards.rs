@@ -126,6 +126,14 @@ fn conditions_of_access_lists_and_other_guards_of_the_mcp_path_apply_to_tool_cal
             0,
         ),
         ("/", when(shallow.clone(), is_mcp), 0),
+        (
+            "/",
+            when(
+                deny.clone(),
+                "{#request.pathInfo == '/mcp' || #request.pathInfo != '/orders'}",
+            ),
+            0,
+        ),
         ("/mcp", shallow, 0),
         ("/mcp", deny.clone(), 0),
         ("/mcp", step("mock", &json!({"status": "403"})), 0),

@@ -16,8 +16,8 @@ pub struct Condition {
     path: Option<Arc<str>>,
     /// Whether it decides on an access list, and so must be evaluated on every form of a request.
     pub guards_access: bool,
-    /// Whether it reads the request and decides on a step that can reject it.
-    pub guards_request: bool,
+    /// Its text, if it reads the request and decides on a step that can reject it.
+    pub guard_source: Option<Arc<str>>,
 }
 
 impl Condition {
@@ -52,7 +52,7 @@ impl Condition {
             template,
             path: None,
             guards_access: false,
-            guards_request: false,
+            guard_source: None,
         }
     }
 

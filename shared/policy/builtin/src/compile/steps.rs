@@ -269,8 +269,9 @@ fn condition_around(
         let enabled = inner.iter().filter(|step| step.enabled);
         for declared in enabled.filter_map(|step| Some(find(&step.policy)?.declaration())) {
             condition.guards_access |= declared.restricts_mcp();
-            condition.guards_request |=
-                declared.protection != Protection::None && condition.mentions("request");
+            if declared.protection != Protection::None && condition.mentions("request") {
+                condition.guard_source = step.condition.as_deref().map(Arc::from);
+            }
         }
     }
     Ok(condition)

@@ -81,7 +81,7 @@ impl CompiledStep {
     pub(super) fn may_guard_mcp_path(&self, phase: Phase, exchange: &Exchange) -> bool {
         self.condition
             .as_ref()
-            .is_some_and(|condition| condition.guards_request)
+            .is_some_and(|condition| condition.guard_source.is_some())
             && phase == Phase::Request
             && exchange.mcp().is_some()
     }

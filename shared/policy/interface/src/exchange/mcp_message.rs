@@ -56,15 +56,17 @@ impl Exchange {
     }
 
     /// Returns the MCP message if a guard's condition skips this request, and holds for the message because of its path.
-    /// A condition that also holds on other paths, such as a test for `POST`, means the tool's own request.
+    /// A condition that does not name that path and also holds on others, such as a test for `POST`, means the tool's own request.
     #[must_use]
     pub fn mcp_message_selected_by(&self, condition: &Condition) -> Option<Self> {
-        if !condition.guards_request {
-            return None;
-        }
+        let source = condition.guard_source.as_deref()?;
         let mut message = self.to_mcp_message()?;
         if !condition.holds(&message) || self.decide(condition).unwrap_or(false) {
             return None;
+        }
+        let own = message.request.path.info();
+        if own.len() > 1 && source.contains(own) {
+            return Some(message);
         }
         let context_path = message.request.path.context_path();
         let unrelated = RequestPath::new(
