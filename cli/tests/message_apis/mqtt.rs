@@ -142,3 +142,21 @@ fn a_stream_outlasts_a_broker_restart() -> anyhow::Result<()> {
         Ok(stream.block()?.is_some_and(|event| event.data == "after"))
     })
 }
+
+#[test]
+fn a_publisher_cannot_supply_a_header_whose_claim_is_absent() -> anyhow::Result<()> {
+    let broker = Broker::mosquitto()?;
+    let set = |name: &str, value: &str| json!({"policy": "transform-headers", "configuration": {"addHeaders": [{"name": name, "value": value}]}});
+    let absent = "{#context.attributes['none']}";
+    let mut api = mqtt_api("mail", &broker, false);
+    api.0["spec"]["flows"] = json!([{"request": [set("role", "reader")], "publish": [set("role", absent), set("email", absent)]}]);
+    let edge = Edge::start(&[api])?;
+    let mut stream = edge.subscribe("/mail", "me")?;
+    assert_eq!(edge.post("/mail", &[("email", "forged")], "a")?.status, 202);
+    let headers = stream.event()?.comments.join("\n");
+    assert!(
+        headers.contains("role: reader") && !headers.contains("forged"),
+        "{headers}"
+    );
+    Ok(())
+}

@@ -234,7 +234,7 @@ impl<'a> FastPath<'a> {
             remove_shadowing(&mut parts.headers, &[]);
         }
         let version = endpoint.target.options().version;
-        let body = filter_trailers(body, &parts.headers, version);
+        let body = filter_trailers(body, &parts.headers, None, version);
         // HTTP/2 consumes the head, but rendering a failure may need it.
         let is_consumed = version == UpstreamVersion::Http2;
         let saved = is_consumed.then(|| parts.clone());

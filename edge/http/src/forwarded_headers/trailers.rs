@@ -6,36 +6,50 @@ use std::{
 };
 
 use bytes::Bytes;
+use http::HeaderName;
 use http_body::{Body as _, Frame, SizeHint};
 use tidegate_edge_transport::{
     body::{Body, BodyError},
     proxy_headers::is_proxy_assertion,
     upstream::UpstreamVersion,
 };
-use tidegate_policy::{Headers, are_lookalike_names};
+use tidegate_policy::{Headers, TrailerRules, are_lookalike_names};
 
-/// Removes the trailers that repeat one of `headers` or that only a proxy may send. A body whose trailers cannot
-/// reach the upstream is returned as it is.
+/// Removes the trailers that repeat one of `headers`, that `rules` forbid or that only a proxy may send. A body whose
+/// trailers cannot reach the upstream is returned as it is.
 #[inline]
-pub(crate) fn filter_trailers(body: Body, headers: &Headers, upstream: UpstreamVersion) -> Body {
+pub(crate) fn filter_trailers(
+    body: Body,
+    headers: &Headers,
+    rules: Option<&TrailerRules>,
+    upstream: UpstreamVersion,
+) -> Body {
     // In HTTP/1, only a body of unknown length has trailers.
     let is_http1 = upstream == UpstreamVersion::Http1 || matches!(body, Body::Client(_));
     if body.is_replayable() || is_http1 && body.size_hint().exact().is_some() {
         return body;
     }
     let headers = headers.clone();
-    Body::stream(TrailerFilter { body, headers })
+    let rules = rules.cloned().unwrap_or_default();
+    Body::stream(TrailerFilter {
+        body,
+        headers,
+        rules,
+    })
 }
 
 struct TrailerFilter {
     body: Body,
     headers: Headers,
+    rules: TrailerRules,
 }
 
 impl TrailerFilter {
-    fn is_forbidden(&self, name: &[u8]) -> bool {
-        let is_repeated = |header| are_lookalike_names(header, name);
-        is_proxy_assertion(name) || self.headers.names().any(is_repeated)
+    fn is_forbidden(&self, name: &HeaderName) -> bool {
+        let is_repeated = |header| are_lookalike_names(header, name.as_ref());
+        is_proxy_assertion(name.as_ref())
+            || self.rules.forbid(name)
+            || self.headers.names().any(is_repeated)
     }
 }
 
@@ -51,9 +65,7 @@ impl http_body::Body for TrailerFilter {
         if let Some(Ok(frame)) = &mut polled
             && let Some(trailers) = frame.trailers_mut()
         {
-            let names = trailers
-                .keys()
-                .filter(|name| self.is_forbidden(name.as_ref()));
+            let names = trailers.keys().filter(|name| self.is_forbidden(name));
             for name in names.cloned().collect::<Vec<_>>() {
                 trailers.remove(name);
             }

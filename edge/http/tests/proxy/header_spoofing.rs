@@ -136,6 +136,61 @@ fn policies_may_set_one_value_in_two_spellings() {
     }
 }
 
+const ABSENT_CLAIM: &str = "{#context.attributes['email']}";
+
+fn step(policy: &str, configuration: &Value) -> Value {
+    json!({"policy": policy, "enabled": true, "configuration": configuration})
+}
+
+#[test]
+fn an_absent_claim_removes_the_value_of_the_client_and_keeps_that_of_a_step() {
+    let upstream = Upstream::echo("a");
+    let script = |source: &str| step("javascript", &json!({"script": source}));
+    let append = json!({"appendHeaders": [{"name": "X-User", "value": "own"}]});
+    for (earlier, own) in [
+        (add_header("X-Other", "1"), 0),
+        (add_header("X-User", "own"), 1),
+        (step("transform-headers", &append), 1),
+        (script("request.headers.getAll('X-User')"), 0),
+        (script("request.headers.add('X-User', 'own')"), 1),
+        (script("request.headers.set('X-User', 'own')"), 1),
+    ] {
+        let steps = json!([earlier, add_header("X-User", ABSENT_CLAIM)]);
+        let edge = Edge::serving(vec![with_steps(&upstream.url(), &steps)]);
+        for field in [
+            ("X-User", "forged"),
+            ("X_User", "forged"),
+            ("X-User", "own"),
+            ("Connection", "close, X-User"),
+        ] {
+            for seen in forwarded(&edge, &[field]) {
+                let found = ["user: forged", "user: own"].map(|line| seen.matches(line).count());
+                assert_eq!(found, [0, own], "{earlier} {field:?}: {seen}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_script_and_a_null_endpoint_header_leave_no_value_of_the_client() {
+    let upstream = Upstream::echo("a");
+    let script = step(
+        "javascript",
+        &json!({"script": "request.headers.remove('X-User')"}),
+    );
+    let mut by_endpoint = api("api", "/", &[&upstream.url()]);
+    by_endpoint["endpointGroups"][0]["sharedConfiguration"] =
+        json!({"headers": [{"name": "X-User", "value": "{#api.properties['none']}"}]});
+    for definition in [with_steps(&upstream.url(), &json!([script])), by_endpoint] {
+        let edge = Edge::serving(vec![definition]);
+        for name in ["X-User", "X_User"] {
+            for seen in forwarded(&edge, &[(name, "forged"), ("X-Other", "kept")]) {
+                assert!(seen.contains("kept") && !seen.contains("forged"), "{seen}");
+            }
+        }
+    }
+}
+
 const TRAILERS: [(&str, &str); 4] = [
     ("x-user", "forged"),
     ("x_user", "forged"),
@@ -170,13 +225,19 @@ fn send_trailers_over_http2(edge: &Edge) {
 }
 
 #[test]
-fn a_trailer_does_not_repeat_a_header_or_assert_an_address() {
+fn a_trailer_does_not_repeat_or_restore_a_header_or_assert_an_address() {
     let upstream = ManualUpstream::bind();
     let by_policy = with_steps(&upstream.url(), &json!([add_header("X-User", "ada")]));
     let mut by_endpoint = api("api", "/", &[&upstream.url()]);
     by_endpoint["endpointGroups"][0]["sharedConfiguration"] =
         json!({"headers": [{"name": "X-User", "value": "ada"}]});
-    for definition in [by_policy, by_endpoint] {
+    let removing = [
+        add_header("X-User", ABSENT_CLAIM),
+        step("transform-headers", &json!({"removeHeaders": ["X-User"]})),
+        step("transform-headers", &json!({"whitelistHeaders": ["X-Sum"]})),
+    ]
+    .map(|step| with_steps(&upstream.url(), &json!([step])));
+    for definition in [by_policy, by_endpoint].into_iter().chain(removing) {
         let edge = Edge::serving(vec![definition]);
         for send in [send_trailers_over_http1, send_trailers_over_http2] {
             std::thread::scope(|scope| {

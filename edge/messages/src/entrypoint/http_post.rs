@@ -61,6 +61,11 @@ pub(super) async fn serve(
         message.headers = headers
             .map(|(name, value)| (name.as_str(), Bytes::copy_from_slice(value.as_bytes())))
             .collect();
+        let headers = &exchange.request.headers;
+        message.headers.mark_received(|name, value| {
+            HeaderName::try_from(name)
+                .is_ok_and(|name| headers.received(&name).any(|sent| sent == value))
+        });
     }
     Publisher::new(worker, request, exchange)
         .publish(message, exchange)

@@ -43,7 +43,7 @@ pub use declaration::{ApiTypes, BodyUse, CallerUse, Declaration, Protection};
 pub use exchange::{
     AiCall, Attributes, BodyLimit, Content, ErrorInfo, Exchange, ExchangeRequest, ExchangeResponse,
     FailedConditions, FieldKind, FieldLine, Headers, Invoker, McpCall, MockResponse, PathParameter,
-    Principal, Query, QueryParameter, RequestPath, Responder, TlsInfo, TokenBudget,
+    Principal, Query, QueryParameter, RequestPath, Responder, TlsInfo, TokenBudget, TrailerRules,
     alternative_interpretations, are_lookalike_names, cookies, escape_query, is_unusual_name,
 };
 pub use future::BoxFuture;

@@ -160,7 +160,7 @@ pub(in crate::exchange) async fn attempt(
         let followed = Box::pin(sent.follow(reply, gateway, &endpoint));
         reply = followed.await.map_err(AttemptError::Redirect)?;
     }
-    if let Some(cookie) = group.and_then(|group| group.cookie(&endpoint, exchange)) {
+    for cookie in group.map_or_else(Vec::new, |group| group.cookies(&endpoint, exchange)) {
         reply.response.headers.append(SET_COOKIE, cookie);
     }
     if let Some(in_flight) = in_flight {
@@ -213,7 +213,13 @@ fn start_body(
         let upload = transfer.recorded.clone();
         transfer.awaited = Some(AwaitedCall::begin(ejector, &destination.endpoint, upload));
     }
-    let body = filter_trailers(body, &parts.headers, destination.target().options().version);
+    let rules = request.trailer_rules.as_deref();
+    let body = filter_trailers(
+        body,
+        &parts.headers,
+        rules,
+        destination.target().options().version,
+    );
     let Some(capture) = &mut transfer.capture else {
         return Ok(body);
     };

@@ -203,7 +203,8 @@ impl Mcp<'_> {
                 .iter()
                 .any(|name| name == parameter.name.as_str())
             {
-                query.set(&parameter.name, parameter.value.clone());
+                query.remove(&parameter.name);
+                query.append_received(parameter.name.clone(), parameter.value.clone());
             }
         }
         (request.method, request.path, request.query) = (
@@ -229,7 +230,7 @@ impl Mcp<'_> {
                 .parse()
                 .ok()
                 .filter(|name| context.certificate_header.as_ref() != Some(name))?;
-            headers.set(name, value.try_into().ok()?);
+            headers.set_received(name, value.try_into().ok()?);
         }
         headers.set(CONTENT_LENGTH, call.body.len().into());
         request.has_unsized_body = false;

@@ -8,6 +8,8 @@ codes! {
     pub enum NoticeCode;
 
     "Definitions" {
+        ClientValueKept = "client-value-kept": "A client can supply a header or query parameter that a step takes from claims or attributes."
+            => "Set the value in a step without a condition, instead of appending it. Or remove the name in an earlier step.",
         ConditionCanFail = "condition-can-fail": "A protective step is skipped if a header, a claim or another value is missing, because a condition then fails."
             => "Compare the value with `null` before you use it.",
         ConditionWithoutBraces = "condition-without-braces": "A condition is not written as an expression."
@@ -20,6 +22,10 @@ codes! {
             => "Use one of the values that `tidegate explain` lists for the field.",
         ExactButOpen = "exact-but-open": "An exact limit admits every request while its counter is unreachable."
             => "Set `onUnreachable: closed`, or choose another `mode`.",
+        GraviteeDifference = "gravitee-difference": "A part of a document in one of Gravitee's formats behaves differently in Tidegate."
+            => "Check that the behaviour suits the API, and keep the manifest that `tidegate export` prints in place of the file.",
+        InvalidPattern = "invalid-pattern": "A variable of a path pattern has an invalid regular expression, so its rule denies more than it should."
+            => "Correct the expression, or write `*` for one segment and `**` for several.",
         KeyInClear = "key-in-clear": "A provider's key is written in the definition."
             => "Read the key from a secret or an encrypted property.",
         LeftOut = "left-out": "A field or document has no counterpart in Tidegate, and is not stored."
@@ -75,6 +81,10 @@ codes! {
     }
 
     "Applying and deploying" {
+        CertificateChain = "certificate-chain": "Clients may be unable to verify the chain of a certificate."
+            => "Upload the full chain: the server's certificate, followed by its issuers.",
+        CertificateTags = "certificate-tags": "The sharding tags of an API select edges that get no certificate for its host."
+            => "Give the certificate the tags of the API.",
         ClientAddressUntrusted = "client-address-untrusted": "A rule relies on the client's address, and an edge trusts `X-Forwarded-For` from every client."
             => "Set `--trusted-proxies` on the edges.",
         DictionaryKey = "dictionary-key": "Expressions read a dictionary by a key that differs from its `hrid`."
@@ -85,6 +95,8 @@ codes! {
             => "Check that the API should depend on that team's steps.",
         ForeignSecret = "foreign-secret": "A property was encrypted by another installation."
             => "Give its value in clear text, with `encryptable: true`.",
+        GeoipDatabaseMissing = "geoip-database-missing": "A step needs a GeoIP database, and an edge that runs it has none."
+            => "Set `--geoip-database` on the edges.",
         GroupRoles = "group-roles": "The roles of a group's members differ from those in its specification."
             => "Check the roles with `tidegate member list`.",
         HostRestricted = "host-restricted": "A path without a host was given the environment's first domain."

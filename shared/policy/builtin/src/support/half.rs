@@ -7,7 +7,9 @@ use http::{
 };
 use tidegate_expression::Requirements;
 use tidegate_json::LazyDocument;
-use tidegate_policy::{AsyncPolicy, Compiled, Content, Exchange, Phase, Progress, Services};
+use tidegate_policy::{
+    AsyncPolicy, Compiled, Content, Exchange, Headers, Phase, Progress, Services,
+};
 
 /// The phases of a policy that works on requests, responses and messages.
 pub(crate) const WITH_MESSAGES: &[Phase] = &[
@@ -42,7 +44,7 @@ impl MessageSide {
         }
     }
 
-    pub(crate) fn headers_mut(self, exchange: &mut Exchange) -> &mut HeaderMap {
+    pub(crate) fn headers_mut(self, exchange: &mut Exchange) -> &mut Headers {
         match self {
             Self::Request => &mut exchange.request.headers,
             Self::Response => &mut exchange.response.headers,

@@ -7,7 +7,9 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use tidegate_expression::{Requirements, SECRETS, Scope, Template, Text};
-use tidegate_policy::ConfigError;
+use tidegate_policy::{ConfigError, Headers};
+
+use super::caller_value::reads_caller;
 
 /// A header with a value that may contain expressions.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -15,8 +17,7 @@ use tidegate_policy::ConfigError;
 pub struct HeaderConfig {
     /// Name of the header; case does not matter.
     pub name: String,
-    /// Value of the header, with expressions. A value that evaluates to null leaves the header as it
-    /// is.
+    /// Value of the header, with expressions. A value that evaluates to null is not set.
     #[serde(default)]
     #[schemars(extend("x-secret-references" = true))]
     pub value: Option<String>,
@@ -28,6 +29,7 @@ pub(crate) struct CompiledHeader {
     name: HeaderName,
     spelling: Text,
     source: Source,
+    reads_caller: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -51,6 +53,7 @@ pub(crate) fn compile_headers(
         let value_path = format!("{path}[{index}].value");
         let template = ConfigError::template(value_path.as_str(), value)?;
         needs |= template.needs();
+        let reads_caller = reads_caller(&template);
         let source = match template.as_literal() {
             Some(text) => Source::Literal(header_value(text).ok_or_else(|| {
                 ConfigError::new(
@@ -65,6 +68,7 @@ pub(crate) fn compile_headers(
             name,
             spelling: header.name.trim().into(),
             source,
+            reads_caller,
         });
     }
     Ok((compiled.into(), needs))
@@ -101,7 +105,7 @@ fn header_value(text: &str) -> Option<HeaderValue> {
 pub(crate) type SetResult = Result<(), String>;
 
 impl CompiledHeader {
-    /// Evaluates the value; `None` means that the header stays as it is.
+    /// Evaluates the value; `None` if it is null.
     pub(crate) fn value(&self, scope: &dyn Scope) -> Result<Option<Cow<'_, HeaderValue>>, String> {
         let template = match &self.source {
             Source::Literal(value) => return Ok(Some(Cow::Borrowed(value))),
@@ -127,6 +131,11 @@ impl CompiledHeader {
         matches!(&self.source, Source::Computed(template) if template.mentions(SECRETS))
     }
 
+    /// Whether its value [says who the caller is](super::caller_value).
+    pub(crate) fn reads_caller(&self) -> bool {
+        self.reads_caller
+    }
+
     /// The header that is set.
     pub(crate) fn name(&self) -> &HeaderName {
         &self.name
@@ -146,7 +155,7 @@ impl CompiledHeader {
     }
 
     /// Adds a value to those that the header has.
-    pub(crate) fn add(&self, value: Cow<'_, HeaderValue>, headers: &mut HeaderMap) -> SetResult {
+    pub(crate) fn add(&self, value: Cow<'_, HeaderValue>, headers: &mut Headers) -> SetResult {
         match headers.try_append(self.name.clone(), value.into_owned()) {
             Ok(_) => Ok(()),
             Err(_) => Err("too many headers".to_owned()),

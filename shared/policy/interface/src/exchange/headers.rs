@@ -2,16 +2,20 @@
 //!
 //! Most requests touch few fields. With lines, each lookup is a scan; a map costs a hash and a move
 //! for every field. Reading through [`Deref`] builds the map on first use.
+//!
+//! The methods of [`Headers`] keep received values apart from those that the gateway has written. A value that is put into
+//! the map through [`DerefMut`] may count as received.
 
 use std::cell::OnceCell;
 use std::fmt;
 use std::ops::{Deref, DerefMut};
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, HeaderValue};
+use http::{HeaderMap, HeaderName, HeaderValue, header::MaxSizeReached};
 
-use super::FieldKind;
+use super::field_map::FieldMap;
 use super::lines::{FieldLine, Lines, write_line};
+use super::{FieldKind, are_lookalike_names};
 
 /// The fields of a message.
 #[derive(Clone, Default)]
@@ -19,7 +23,7 @@ pub struct Headers {
     /// Authoritative while there is no map.
     lines: Lines,
     /// A copy of the same fields, authoritative once `lines` is empty.
-    map: OnceCell<Box<HeaderMap>>,
+    map: OnceCell<Box<FieldMap>>,
 }
 
 impl Headers {
@@ -52,7 +56,7 @@ impl Headers {
 
     fn look_up(&self, name: &HeaderName) -> Option<&[u8]> {
         match self.map.get() {
-            Some(map) => map.get(name).map(HeaderValue::as_bytes),
+            Some(map) => map.fields.get(name).map(HeaderValue::as_bytes),
             None => self.lines.find(name),
         }
     }
@@ -69,7 +73,7 @@ impl Headers {
     #[must_use]
     pub fn find_value(&self, name: &HeaderName) -> Option<HeaderValue> {
         match self.map.get() {
-            Some(map) => map.get(name).cloned(),
+            Some(map) => map.fields.get(name).cloned(),
             None => self.lines.to_value(self.lines.line(name)?),
         }
     }
@@ -78,7 +82,9 @@ impl Headers {
     pub fn find_all<'h>(&'h self, name: &'h HeaderName) -> impl Iterator<Item = &'h [u8]> {
         let map = self.map.get();
         let lines = map.is_none().then_some(&self.lines);
-        let of_map = map.into_iter().flat_map(move |map| map.get_all(name));
+        let of_map = map
+            .into_iter()
+            .flat_map(move |map| map.fields.get_all(name));
         let of_lines = lines.into_iter().flat_map(move |lines| lines.values(name));
         of_map.map(HeaderValue::as_bytes).chain(of_lines)
     }
@@ -100,7 +106,7 @@ impl Headers {
     fn select_names(&self, only_added: bool) -> impl Iterator<Item = &[u8]> {
         let map = self.map.get();
         let of_lines = map.is_none().then(|| self.lines.names(only_added));
-        let of_map = map.into_iter().flat_map(|map| map.keys());
+        let of_map = map.into_iter().flat_map(|map| map.fields.keys());
         let of_map = of_map.map(|name| name.as_str().as_bytes());
         of_map.chain(of_lines.into_iter().flatten())
     }
@@ -110,7 +116,9 @@ impl Headers {
         if self.map.get().is_none() && self.lines.can_add(&value) {
             self.lines.set(&name, &value);
         } else {
-            self.insert(name, value);
+            let map = self.map_mut();
+            map.fields.insert(&name, value);
+            map.record(name, 0);
         }
     }
 
@@ -119,8 +127,86 @@ impl Headers {
         if self.map.get().is_none() && self.lines.can_add(value) {
             self.lines.set(name, value);
         } else {
-            self.insert(name.clone(), value.clone());
+            self.set(name.clone(), value.clone());
         }
+    }
+
+    /// Like [`Headers::set`], for a value that the peer has chosen.
+    pub fn set_received(&mut self, name: HeaderName, value: HeaderValue) {
+        let map = self.map_mut();
+        map.forget(&name);
+        map.fields.insert(name, value);
+    }
+
+    /// Like [`HeaderMap::try_insert`], and records that the gateway has written the value.
+    ///
+    /// # Errors
+    /// Fails if there are too many fields.
+    pub fn try_insert(
+        &mut self,
+        name: impl Into<HeaderName>,
+        value: HeaderValue,
+    ) -> Result<Option<HeaderValue>, MaxSizeReached> {
+        let (map, name): (_, HeaderName) = (self.map_mut(), name.into());
+        let previous = map.fields.try_insert(&name, value)?;
+        map.record(name, 0);
+        Ok(previous)
+    }
+
+    /// Like [`HeaderMap::try_append`], and records that the gateway has written the value.
+    ///
+    /// # Errors
+    /// Fails if there are too many fields.
+    pub fn try_append(
+        &mut self,
+        name: impl Into<HeaderName>,
+        value: HeaderValue,
+    ) -> Result<bool, MaxSizeReached> {
+        let (map, name): (_, HeaderName) = (self.map_mut(), name.into());
+        map.record(name.clone(), map.received_count(&name));
+        map.fields.try_append(name, value)
+    }
+
+    /// Returns the values of a field that the peer has sent, and that the gateway has not replaced.
+    pub fn received<'h>(&'h self, name: &'h HeaderName) -> impl Iterator<Item = &'h [u8]> {
+        let count = self.as_map().received_count(name);
+        self.find_all(name).take(count)
+    }
+
+    /// Removes the received values of a field and of its [look-alikes](are_lookalike_names). Builds the map only if such a
+    /// field is there.
+    pub fn remove_received(&mut self, name: &HeaderName) {
+        let spellings = self
+            .names()
+            .filter(|other| are_lookalike_names(name.as_ref(), other));
+        let spellings = spellings.filter_map(|other| HeaderName::from_bytes(other).ok());
+        for name in Vec::from_iter(spellings) {
+            let map = self.map_mut();
+            let written = map
+                .fields
+                .get_all(&name)
+                .iter()
+                .skip(map.received_count(&name));
+            let written: Vec<_> = written.cloned().collect();
+            map.fields.remove(&name);
+            for value in written {
+                map.fields.append(&name, value);
+            }
+            map.record(name, 0);
+        }
+    }
+
+    fn as_map(&self) -> &FieldMap {
+        self.map.get_or_init(|| FieldMap::of(&self.lines))
+    }
+
+    fn map_mut(&mut self) -> &mut FieldMap {
+        let map = self.map.take();
+        let map = map.unwrap_or_else(|| FieldMap::of(&self.lines));
+        self.lines.clear();
+        self.map = OnceCell::from(map);
+        #[expect(clippy::expect_used, reason = "the line above fills the cell")]
+        self.map.get_mut().expect("a filled cell")
     }
 
     /// Removes all values of a field, without building the map.
@@ -135,7 +221,8 @@ impl Headers {
         match self.map.get_mut() {
             Some(map) => {
                 self.lines.clear();
-                map.remove(name);
+                map.fields.remove(name);
+                map.forget(name);
             }
             None => self.lines.discard(name),
         }
@@ -167,7 +254,7 @@ impl Headers {
     /// Removes a field and returns its first value as shared bytes, without building the map.
     pub fn take_shared(&mut self, name: &HeaderName) -> Option<Bytes> {
         let value = match self.map.get() {
-            Some(map) => Bytes::copy_from_slice(map.get(name)?.as_bytes()),
+            Some(map) => Bytes::copy_from_slice(map.fields.get(name)?.as_bytes()),
             None => self.lines.shared(self.lines.line(name)?),
         };
         self.remove_all(name);
@@ -185,7 +272,7 @@ impl Headers {
     #[must_use]
     pub fn has_no_fields(&self) -> bool {
         match self.map.get() {
-            Some(map) => map.is_empty(),
+            Some(map) => map.fields.is_empty(),
             None => self.lines.is_empty(),
         }
     }
@@ -197,7 +284,7 @@ impl Headers {
     pub fn write_lines(&self, out: &mut Vec<u8>, mut keep: impl FnMut(FieldKind) -> bool) {
         match self.map.get() {
             Some(map) => {
-                for (name, value) in &**map {
+                for (name, value) in &map.fields {
                     let name = name.as_str().as_bytes();
                     if keep(FieldKind::of(name)) {
                         write_line(name, value.as_bytes(), out);
@@ -212,7 +299,7 @@ impl Headers {
     #[must_use]
     pub fn into_map(mut self) -> HeaderMap {
         match self.map.take() {
-            Some(map) => *map,
+            Some(map) => map.fields,
             None => self.lines.to_map(),
         }
     }
@@ -222,18 +309,13 @@ impl Deref for Headers {
     type Target = HeaderMap;
 
     fn deref(&self) -> &HeaderMap {
-        self.map.get_or_init(|| Box::new(self.lines.to_map()))
+        &self.as_map().fields
     }
 }
 
 impl DerefMut for Headers {
     fn deref_mut(&mut self) -> &mut HeaderMap {
-        let map = self.map.take();
-        let map = map.unwrap_or_else(|| Box::new(self.lines.to_map()));
-        self.lines.clear();
-        self.map = OnceCell::from(map);
-        #[expect(clippy::expect_used, reason = "the line above fills the cell")]
-        self.map.get_mut().expect("a filled cell")
+        &mut self.map_mut().fields
     }
 }
 
@@ -241,7 +323,7 @@ impl From<HeaderMap> for Headers {
     fn from(map: HeaderMap) -> Self {
         Self {
             lines: Lines::default(),
-            map: OnceCell::from(Box::new(map)),
+            map: OnceCell::from(FieldMap::received(map)),
         }
     }
 }

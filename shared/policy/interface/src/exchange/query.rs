@@ -2,11 +2,15 @@
 //! written.
 //!
 //! `&` and `;` separate parameters. A name without `=` has no value, which differs from an empty
-//! one. An unmodified query is sent as received.
+//! one. An unmodified query is sent as received. Setting or removing a name also covers its
+//! percent-encoded spellings, which an endpoint reads as the same name.
 
-use std::cell::OnceCell;
+use std::{borrow::Cow, cell::OnceCell, collections::HashSet};
 
+use percent_encoding::percent_decode_str;
 use tidegate_expression::Text;
+
+use super::are_lookalike_names;
 
 /// Parameter separators.
 const SEPARATORS: [char; 2] = ['&', ';'];
@@ -26,6 +30,21 @@ pub struct QueryParameter {
     pub name: Text,
     /// Value, raw; `None` if there was no `=`.
     pub value: Option<Text>,
+    is_received: bool,
+}
+
+impl QueryParameter {
+    /// Returns the name as an endpoint reads it.
+    #[must_use]
+    pub fn decoded_name(&self) -> Cow<'_, str> {
+        decoded(&self.name)
+    }
+
+    /// Whether the client has sent it, and no step has replaced it.
+    #[must_use]
+    pub fn is_received(&self) -> bool {
+        self.is_received
+    }
 }
 
 impl Query {
@@ -69,41 +88,90 @@ impl Query {
         let parameter = QueryParameter {
             name: name.clone(),
             value,
+            is_received: false,
         };
+        let name = decoded(name);
         let parameters = self.parameters_mut();
-        match parameters.iter().position(|known| known.name == *name) {
-            Some(position) => {
-                parameters[position] = parameter;
-                let mut index = 0;
-                parameters.retain(|known| {
-                    index += 1;
-                    index - 1 <= position || known.name != *name
-                });
-            }
-            None => parameters.push(parameter),
-        }
+        let first = parameters
+            .iter()
+            .position(|known| known.decoded_name() == name);
+        parameters.retain(|known| known.decoded_name() != name);
+        parameters.insert(first.unwrap_or(parameters.len()), parameter);
     }
 
     /// Adds a parameter at the end.
     pub fn append(&mut self, name: Text, value: Option<Text>) {
-        self.parameters_mut().push(QueryParameter { name, value });
+        self.parameters_mut().push(QueryParameter {
+            name,
+            value,
+            is_received: false,
+        });
+    }
+
+    /// Like [`Query::append`], for a parameter that the client has chosen.
+    pub fn append_received(&mut self, name: Text, value: Option<Text>) {
+        self.parameters_mut().push(QueryParameter {
+            name,
+            value,
+            is_received: true,
+        });
     }
 
     /// Removes all values of `name`. Returns whether there were any.
     pub fn remove(&mut self, name: &str) -> bool {
-        if self.values(name).next().is_none() {
-            return false;
-        }
-        self.parameters_mut()
-            .retain(|known| known.name.as_str() != name);
-        true
+        let name = decoded(name);
+        self.remove_if(|known| known.decoded_name() == name)
     }
 
-    /// Reads the query again as it was received, with `&` as the only separator; changes made since are lost.
+    /// Removes the client's parameters that some endpoint reads as `name`. ASP.NET ignores case, PHP reads `a.b` as `a_b`, and
+    /// PHP, Rack and Express read `a[]` as `a`.
+    pub fn remove_received(&mut self, name: &str) {
+        let name = decoded(name);
+        let is_alike = |other: &str| {
+            other == name
+                || name.is_ascii() && are_lookalike_names(name.as_bytes(), other.as_bytes())
+        };
+        self.remove_if(|known| {
+            let other = known.decoded_name();
+            let other = other.trim_start();
+            let mut stems = other
+                .match_indices(['[', '\0'])
+                .map(|(end, _)| &other[..end]);
+            known.is_received && (is_alike(other) || stems.any(is_alike))
+        });
+    }
+
+    fn remove_if(&mut self, is_removed: impl Fn(&QueryParameter) -> bool) -> bool {
+        let is_found = self.parameters().iter().any(&is_removed);
+        if is_found {
+            self.parameters_mut().retain(|known| !is_removed(known));
+        }
+        is_found
+    }
+
+    /// Reads the received query again with `&` as the only separator. What steps have removed stays removed, and what they
+    /// have written comes last.
     pub fn reread_without_semicolons(&mut self) {
-        let parameters = self.raw.as_deref().map(|raw| parse(raw, &['&']));
-        self.parameters = OnceCell::from(parameters.unwrap_or_default());
-        self.is_changed = false;
+        let raw = self.raw.as_deref().unwrap_or_default();
+        let mut parameters = parse(raw, &['&']);
+        if self.is_changed {
+            let (received, written): (Vec<_>, Vec<_>) = self
+                .parameters()
+                .iter()
+                .partition(|known| known.is_received);
+            let received: HashSet<_> = received
+                .iter()
+                .map(|known| (known.name.as_str(), known.value.as_deref()))
+                .collect();
+            let is_kept = |part: &str| part.is_empty() || received.contains(&split(part));
+            let parts = raw.split('&').map(|part| match is_kept(part) {
+                true => part.to_owned(),
+                false => Vec::from_iter(part.split(';').filter(|part| is_kept(part))).join(";"),
+            });
+            parameters = parse(&Vec::from_iter(parts).join("&"), &['&']);
+            parameters.extend(written.into_iter().cloned());
+        }
+        self.parameters = OnceCell::from(parameters);
     }
 
     /// Removes all parameters.
@@ -161,15 +229,26 @@ pub fn escape_query(url: &str) -> String {
 fn parse(raw: &str, separators: &[char]) -> Vec<QueryParameter> {
     raw.split(separators)
         .filter(|part| !part.is_empty())
-        .map(|part| match part.split_once('=') {
-            Some((name, value)) => QueryParameter {
-                name: Text::from(name),
-                value: Some(Text::from(value)),
-            },
-            None => QueryParameter {
-                name: Text::from(part),
-                value: None,
-            },
+        .map(split)
+        .map(|(name, value)| QueryParameter {
+            name: Text::from(name),
+            value: value.map(Text::from),
+            is_received: true,
         })
         .collect()
+}
+
+fn split(parameter: &str) -> (&str, Option<&str>) {
+    match parameter.split_once('=') {
+        Some((name, value)) => (name, Some(value)),
+        None => (parameter, None),
+    }
+}
+
+fn decoded(raw: &str) -> Cow<'_, str> {
+    if !raw.contains(['%', '+']) {
+        return Cow::Borrowed(raw);
+    }
+    let raw = raw.replace('+', " ");
+    Cow::Owned(percent_decode_str(&raw).decode_utf8_lossy().into_owned())
 }

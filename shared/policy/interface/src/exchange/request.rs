@@ -13,6 +13,7 @@ use super::content::Content;
 use super::headers::Headers;
 use super::path::RequestPath;
 use super::query::Query;
+use super::removal::TrailerRules;
 use crate::outcome::Failure;
 
 /// The request half of an exchange.
@@ -41,6 +42,8 @@ pub struct ExchangeRequest {
     /// Names of the client's headers that are [unusual](crate::is_unusual_name); empty for most
     /// requests.
     pub unusual_names: Vec<HeaderName>,
+    /// The trailers that steps have ruled out, if any.
+    pub trailer_rules: Option<Box<TrailerRules>>,
     /// Address of the client, from `X-Forwarded-For` where that is trusted.
     pub remote_address: IpAddr,
     /// Whether the request came from a trusted proxy, whose claims about the client are accepted.
@@ -60,6 +63,8 @@ pub struct ExchangeRequest {
     pub is_pinned_subscriber: bool,
     /// Whether the request has a body of unknown length.
     pub has_unsized_body: bool,
+    /// The method of every call in the protocol to which a step has converted the request, such as `POST` for SOAP.
+    pub protocol_method: Option<Method>,
     /// Limit of a body that streams, set by a policy.
     pub body_limit: Option<Box<BodyLimit>>,
     /// The body if a step needs it.
@@ -82,6 +87,7 @@ impl ExchangeRequest {
             query,
             headers: Headers::default(),
             unusual_names: Vec::new(),
+            trailer_rules: None,
             remote_address: IpAddr::from([127, 0, 0, 1]),
             is_from_trusted_proxy: false,
             local_address: SocketAddr::from(([127, 0, 0, 1], 0)),
@@ -91,6 +97,7 @@ impl ExchangeRequest {
             tls: None,
             is_pinned_subscriber: false,
             has_unsized_body: false,
+            protocol_method: None,
             body_limit: None,
             content: Content::default(),
         }

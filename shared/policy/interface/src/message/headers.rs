@@ -7,13 +7,20 @@ use tidegate_expression::Text;
 
 /// Headers in order. Brokers allow any name and value, so names keep their case; lookups ignore it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct MessageHeaders(Vec<(Text, Bytes)>);
+pub struct MessageHeaders(Vec<Header>);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Header {
+    name: Text,
+    value: Bytes,
+    /// Whether the client that publishes the message has sent it.
+    is_received: bool,
+}
 
 impl MessageHeaders {
     /// Returns all values of a header.
     pub fn get_all<'h>(&'h self, name: &str) -> impl Iterator<Item = &'h Bytes> {
         let found = self
-            .0
             .iter()
             .filter(move |(known, _)| known.eq_ignore_ascii_case(name));
         found.map(|(_, value)| value)
@@ -26,7 +33,11 @@ impl MessageHeaders {
 
     /// Adds a value to those that a header has.
     pub fn append(&mut self, name: impl Into<Text>, value: impl Into<Bytes>) {
-        self.0.push((name.into(), value.into()));
+        self.0.push(Header {
+            name: name.into(),
+            value: value.into(),
+            is_received: false,
+        });
     }
 
     /// Replaces all values of a header.
@@ -42,12 +53,31 @@ impl MessageHeaders {
 
     /// Keeps only the headers whose name `keep` accepts.
     pub fn retain(&mut self, mut keep: impl FnMut(&str) -> bool) {
-        self.0.retain(|(name, _)| keep(name));
+        self.0.retain(|header| keep(&header.name));
+    }
+
+    /// Records which names and values the publishing client has sent.
+    pub fn mark_received(&mut self, is_received: impl Fn(&str, &[u8]) -> bool) {
+        for header in &mut self.0 {
+            header.is_received = is_received(&header.name, &header.value);
+        }
+    }
+
+    /// Iterates over the names and values that the publishing client has sent.
+    pub fn received(&self) -> impl Iterator<Item = (&Text, &Bytes)> {
+        let received = self.0.iter().filter(|header| header.is_received);
+        received.map(|header| (&header.name, &header.value))
+    }
+
+    /// Removes the values of a header that the publishing client has sent.
+    pub fn remove_received(&mut self, name: &str) {
+        self.0
+            .retain(|header| !(header.is_received && header.name.eq_ignore_ascii_case(name)));
     }
 
     /// Iterates over names and values.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&Text, &Bytes)> {
-        self.0.iter().map(|(name, value)| (name, value))
+        self.0.iter().map(|header| (&header.name, &header.value))
     }
 
     /// Iterates over names and values as text; invalid UTF-8 is replaced.
@@ -62,7 +92,11 @@ impl<N: Into<Text>, V: Into<Bytes>> FromIterator<(N, V)> for MessageHeaders {
         Self(
             headers
                 .into_iter()
-                .map(|(name, value)| (name.into(), value.into()))
+                .map(|(name, value)| Header {
+                    name: name.into(),
+                    value: value.into(),
+                    is_received: false,
+                })
                 .collect(),
         )
     }

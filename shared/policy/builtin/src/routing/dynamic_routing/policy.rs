@@ -2,7 +2,7 @@
 
 use http::StatusCode;
 use percent_encoding::percent_decode_str;
-use tidegate_expression::{Requirements, Template, Value};
+use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
@@ -10,6 +10,7 @@ use tidegate_policy::{
 
 use super::config::DynamicRoutingConfig;
 use crate::support::{
+    caller_value::{reads_caller, remove_parameters_of},
     failures::internal_error,
     outbound::encoded_url,
     pattern::{Groups, PathPattern},
@@ -39,7 +40,11 @@ impl PolicyKind for DynamicRouting {
             let pattern = PathPattern::compile(&rule.pattern, &path)?;
             let url = ConfigError::template(format!("rules[{index}].url"), &rule.url)?;
             needs |= pattern.needs() | url.needs();
-            rules.push(Rule { pattern, url });
+            rules.push(Rule {
+                pattern,
+                reads_caller: reads_caller(&url),
+                url,
+            });
         }
         Ok(Compiled::inline(Rules(rules.into()), needs))
     }
@@ -52,6 +57,7 @@ struct Rules(Box<[Rule]>);
 struct Rule {
     pattern: PathPattern,
     url: Template,
+    reads_caller: bool,
 }
 
 impl InlinePolicy for Rules {
@@ -60,7 +66,10 @@ impl InlinePolicy for Rules {
             return Outcome::Continue;
         }
         match self.endpoint(exchange) {
-            Ok(Some(endpoint)) => {
+            Ok(Some((rule, endpoint))) => {
+                if rule.reads_caller {
+                    remove_parameters_of(&endpoint, &mut exchange.request.query);
+                }
                 let attributes = &mut exchange.attributes;
                 if attributes.set_platform("request.endpoint", endpoint) {
                     Outcome::Continue
@@ -82,7 +91,7 @@ impl Rules {
     ///
     /// A rule may be written for the decoded path or for the path as it was sent. Groups are taken from
     /// the path as it was sent where that matches, so that `%3F` in it never becomes a query.
-    fn endpoint(&self, exchange: &Exchange) -> Result<Option<Value>, String> {
+    fn endpoint(&self, exchange: &Exchange) -> Result<Option<(&Rule, String)>, String> {
         let sent = exchange.request.path.info();
         let decoded = percent_decode_str(sent).decode_utf8_lossy();
         for rule in &self.0 {
@@ -113,7 +122,7 @@ impl Rules {
                 }
                 _ => encoded_url(&url).into_owned(),
             };
-            return Ok(Some(Value::from(url)));
+            return Ok(Some((rule, url)));
         }
         Ok(None)
     }

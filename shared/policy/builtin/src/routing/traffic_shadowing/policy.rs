@@ -12,13 +12,14 @@ use tidegate_model::api::ApiKind;
 use tidegate_policy::{
     ApiTypes, BodyUse, BoxFuture, CallOptions, CallerUse, Check, CompileContext, Compiled,
     ConfigError, Declaration, Exchange, Failure, Interceptor, Invocation, OutboundCall, Phase,
-    Placement, PolicyKind, Protection, Services, StepReport,
+    Placement, PolicyKind, Protection, Query, Services, StepReport,
 };
 
 use super::config::TrafficShadowingConfig;
 use crate::{
     routing::intercept::around_call,
     support::{
+        caller_value::{reads_caller, remove_parameters_of},
         header::{CompiledHeader, compile_headers},
         outbound::{absolute, encoded_url},
     },
@@ -49,6 +50,7 @@ impl PolicyKind for TrafficShadowing {
         let (headers, mut needs) = compile_headers(&config.headers, "headers")?;
         needs |= target.needs();
         let shadow = Shadow {
+            target_reads_caller: reads_caller(&target),
             target,
             headers,
             needs,
@@ -69,6 +71,7 @@ fn check_placement(_: &TrafficShadowingConfig, placement: &Placement<'_>, report
 #[derive(Clone, Debug)]
 struct Shadow {
     target: Template,
+    target_reads_caller: bool,
     headers: Box<[CompiledHeader]>,
     /// The data that the expressions in target and headers read.
     needs: Requirements,
@@ -105,19 +108,31 @@ impl Shadow {
             .evaluate_text(exchange)
             .map_err(|error| format!("target: {error}"))?
             .unwrap_or_default();
-        let uri = destination(exchange, target.trim())?;
+        let mut query = exchange.request.query.clone();
+        if self.target_reads_caller {
+            remove_parameters_of(&target, &mut query);
+        }
+        let uri = destination(exchange, target.trim(), &query)?;
         let mut headers = exchange.request.headers.clone();
         for name in [CONNECTION, CONTENT_LENGTH, HOST, TRANSFER_ENCODING, UPGRADE] {
             headers.remove(name);
         }
         for header in &self.headers {
             match header.value(exchange) {
-                Ok(Some(value)) => header.put(value, &mut headers)?,
+                Ok(Some(value)) => headers.put(header.name(), &value),
                 // The copy would carry the client's header of that name.
                 Err(cause) if header.reads_secret() => return Err(cause),
+                _ if header.reads_caller() => headers.remove_received(header.name()),
                 // As in the reference engine, any other header whose value fails to evaluate is omitted.
                 Ok(None) | Err(_) => {}
             }
+        }
+        // The client's `X_User` must not shadow an `X-User` that a step has set.
+        let written = headers
+            .keys()
+            .filter(|name| headers.received(name).next().is_none());
+        for name in Vec::from_iter(written.cloned()) {
+            headers.remove_received(&name);
         }
         let body = exchange.request.content.bytes();
         let mut request = http::Request::new(body.cloned().unwrap_or_else(Bytes::new));
@@ -134,7 +149,7 @@ impl Shadow {
 /// Returns the URL of the copy: an absolute URL unchanged, or the URL of a named endpoint or group
 /// followed by the path after `name:`, or else by the path below the API's. The request's query is
 /// appended.
-fn destination(exchange: &Exchange, target: &str) -> Result<Uri, String> {
+fn destination(exchange: &Exchange, target: &str, query: &Query) -> Result<Uri, String> {
     let request = &exchange.request;
     let mut url = match target.split_once(':').unwrap_or((target, "")) {
         (name, path) if !path.starts_with("//") => {
@@ -154,7 +169,7 @@ fn destination(exchange: &Exchange, target: &str) -> Result<Uri, String> {
         }
         _ => target.to_owned(),
     };
-    if let Some(query) = request.query.to_text() {
+    if let Some(query) = query.to_text() {
         url.push(if url.contains('?') { '&' } else { '?' });
         url.push_str(&query);
     }

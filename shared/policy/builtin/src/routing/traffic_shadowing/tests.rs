@@ -111,3 +111,20 @@ fn rejects_invalid_config_with_path() {
         );
     }
 }
+
+#[test]
+fn the_copy_lacks_the_values_of_the_client_that_steps_replace() {
+    let mut exchange = with_endpoint();
+    exchange
+        .request
+        .headers
+        .insert("x_user", HeaderValue::from_static("forged"));
+    let headers = json!([{"name": "X-Tenant", "value": "{#context.attributes['none']}"}, {"name": "X-User", "value": "ada"}]);
+    let target = "shadow:/a?page={#context.attributes['api']}";
+    let calls = copies(
+        &json!({"target": target, "headers": headers}),
+        &mut exchange,
+    );
+    assert_eq!(Vec::from_iter(calls[0].request.headers().values()), ["ada"]);
+    assert_eq!(calls[0].request.uri().query(), Some("page=shop"));
+}

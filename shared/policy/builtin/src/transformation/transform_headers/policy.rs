@@ -1,13 +1,15 @@
 //! Compiles and runs the `transform-headers` policy.
 
-use http::{HeaderMap, HeaderName, StatusCode};
+use http::{HeaderName, StatusCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, Headers, InlinePolicy, Outcome, PolicyKind, Protection, are_lookalike_names,
+    Exchange, Failure, Headers, InlinePolicy, Outcome, Placement, PolicyKind, Protection,
+    StepReport,
 };
 
 use super::config::TransformHeadersConfig;
-use crate::support::half::WITH_MESSAGES;
+use crate::support::caller_value::{SEARCHED_MAX, WrittenValue};
+use crate::support::half::{MessageSide, WITH_MESSAGES};
 use crate::support::header::{CompiledHeader, compile_headers, compile_names};
 
 /// Error key used when a value cannot be evaluated or set.
@@ -26,7 +28,7 @@ impl PolicyKind for TransformHeaders {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = TransformHeadersConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -42,6 +44,35 @@ impl PolicyKind for TransformHeaders {
     }
 }
 
+fn check_placement(
+    config: &TransformHeadersConfig,
+    placement: &Placement<'_>,
+    report: &mut StepReport,
+) {
+    let is_set = |name: &str| {
+        config
+            .add_headers
+            .iter()
+            .any(|set| set.name.eq_ignore_ascii_case(name))
+    };
+    for (list, headers) in [
+        ("addHeaders", &config.add_headers),
+        ("appendHeaders", &config.append_headers),
+    ] {
+        for (index, header) in headers.iter().enumerate().take(SEARCHED_MAX) {
+            let written = WrittenValue {
+                path: format!("configuration.{list}[{index}]"),
+                name: &header.name,
+                source: header.value.as_deref(),
+                is_appended: !is_set(&header.name),
+            };
+            report
+                .notices
+                .extend(written.check(placement, "removeHeaders"));
+        }
+    }
+}
+
 #[derive(Debug)]
 struct Transformation {
     set: Box<[CompiledHeader]>,
@@ -51,30 +82,36 @@ struct Transformation {
 }
 
 impl Transformation {
-    /// Applies the lists to the headers that `half` picks.
+    /// Applies the lists to the headers of one side.
     ///
     /// Each value sees the headers set before it.
-    fn apply(
-        &self,
-        exchange: &mut Exchange,
-        half: fn(&mut Exchange) -> &mut Headers,
-    ) -> Result<(), String> {
-        for header in &self.set {
-            if let Some(value) = header.value(exchange)? {
-                half(exchange).put(header.name(), &value);
+    fn apply(&self, exchange: &mut Exchange, side: MessageSide) -> Result<(), String> {
+        let is_request = side == MessageSide::Request;
+        for (headers, replaces) in [(&self.set, true), (&self.add, false)] {
+            for header in headers {
+                match header.value(exchange)? {
+                    Some(value) if replaces => {
+                        side.headers_mut(exchange).put(header.name(), &value)
+                    }
+                    Some(value) => header.add(value, side.headers_mut(exchange))?,
+                    None if is_request && header.reads_caller() => {
+                        exchange.request.remove_received_header(header.name());
+                    }
+                    None => {}
+                }
             }
         }
-        for header in &self.add {
-            if let Some(value) = header.value(exchange)? {
-                header.add(value, half(exchange))?;
-            }
-        }
-        let headers = half(exchange);
         if !self.keep.is_empty() {
-            keep_only(headers, &self.keep);
+            keep_only(side.headers_mut(exchange), &self.keep);
+            if is_request {
+                exchange.request.restrict_trailers(&self.keep);
+            }
         }
         for name in &self.remove {
-            headers.discard(name);
+            match side {
+                MessageSide::Request => exchange.request.remove_header(name),
+                MessageSide::Response => exchange.response.headers.discard(name),
+            }
         }
         Ok(())
     }
@@ -82,14 +119,20 @@ impl Transformation {
     fn apply_to_message(&self, exchange: &mut Exchange) -> Result<(), String> {
         for (headers, replaces) in [(&self.set, true), (&self.add, false)] {
             for header in headers {
-                let value = header.value(exchange)?;
-                if let (Some(value), Some(message)) = (value, &mut exchange.message) {
-                    if replaces {
-                        message.headers.remove(header.spelling());
+                let name = header.spelling();
+                match (header.value(exchange)?, &mut exchange.message) {
+                    (Some(value), Some(message)) => {
+                        if replaces {
+                            message.headers.remove(name);
+                        }
+                        message
+                            .headers
+                            .append(name.clone(), value.as_bytes().to_vec());
                     }
-                    message
-                        .headers
-                        .append(header.spelling().clone(), value.as_bytes().to_vec());
+                    (None, Some(message)) if header.reads_caller() => {
+                        message.headers.remove_received(name)
+                    }
+                    _ => {}
                 }
             }
         }
@@ -105,21 +148,11 @@ impl Transformation {
 
 impl InlinePolicy for Transformation {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
-        let applied = self.apply(exchange, |exchange| &mut exchange.request.headers);
-        // An upstream may read the client's `X_Admin` as the `X-Admin` that was removed.
-        let request = &mut exchange.request;
-        for name in &request.unusual_names {
-            let is_alike =
-                |removed: &HeaderName| are_lookalike_names(removed.as_ref(), name.as_ref());
-            if self.remove.iter().any(is_alike) {
-                request.headers.discard(name);
-            }
-        }
-        outcome(applied)
+        outcome(self.apply(exchange, MessageSide::Request))
     }
 
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
-        outcome(self.apply(exchange, |exchange| &mut exchange.response.headers))
+        outcome(self.apply(exchange, MessageSide::Response))
     }
 
     fn on_message(&self, exchange: &mut Exchange) -> Outcome {
@@ -127,14 +160,14 @@ impl InlinePolicy for Transformation {
     }
 }
 
-fn keep_only(headers: &mut HeaderMap, keep: &[HeaderName]) {
+fn keep_only(headers: &mut Headers, keep: &[HeaderName]) {
     let dropped: Vec<HeaderName> = headers
         .keys()
         .filter(|name| !keep.contains(name))
         .cloned()
         .collect();
     for name in dropped {
-        headers.remove(name);
+        headers.discard(&name);
     }
 }
 
@@ -144,7 +177,7 @@ fn outcome(applied: Result<(), String>) -> Outcome {
         Err(cause) => Outcome::fail(
             Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
                 .with_key(FAILURE_KEY)
-                .with_message("Unable to transform headers")
+                .with_message("Unable to apply headers transformation")
                 .with_cause(cause),
         ),
     }

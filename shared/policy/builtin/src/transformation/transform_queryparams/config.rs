@@ -30,7 +30,7 @@ pub struct TransformQueryparamsConfig {
 pub struct QueryParameterConfig {
     /// Name of the parameter, raw as it appears in a query.
     pub name: String,
-    /// Value with expressions, raw. A value that is null or cannot be evaluated changes nothing.
+    /// Value with expressions, raw. A value that is null or cannot be evaluated is not set.
     #[serde(default)]
     #[schemars(extend("x-secret-references" = true))]
     pub value: Option<String>,

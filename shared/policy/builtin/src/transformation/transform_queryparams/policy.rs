@@ -4,11 +4,14 @@ use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use tidegate_expression::{Requirements, Template, Text};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
+    Exchange, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, StepReport,
 };
 
 use super::config::TransformQueryparamsConfig;
-use crate::support::failures::internal_error;
+use crate::support::{
+    caller_value::{SEARCHED_MAX, WrittenValue, reads_caller},
+    failures::internal_error,
+};
 
 /// Characters to escape in a value, which would terminate the query or start another parameter.
 const VALUE: &AsciiSet = &CONTROLS
@@ -36,7 +39,7 @@ impl PolicyKind for TransformQueryparams {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = TransformQueryparamsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -51,6 +54,7 @@ impl PolicyKind for TransformQueryparams {
             needs |= value.needs();
             set.push(Parameter {
                 name: parameter_name(&parameter.name),
+                reads_caller: reads_caller(&value),
                 value,
                 keeps_values: parameter.append_to_existing_array,
             });
@@ -68,6 +72,30 @@ impl PolicyKind for TransformQueryparams {
     }
 }
 
+fn check_placement(
+    config: &TransformQueryparamsConfig,
+    placement: &Placement<'_>,
+    report: &mut StepReport,
+) {
+    let parameters = &config.add_query_parameters;
+    let is_set = |name: &str| {
+        parameters
+            .iter()
+            .any(|set| set.name == name && !set.append_to_existing_array)
+    };
+    for (index, parameter) in parameters.iter().enumerate().take(SEARCHED_MAX) {
+        let written = WrittenValue {
+            path: format!("configuration.addQueryParameters[{index}]"),
+            name: &parameter.name,
+            source: parameter.value.as_deref(),
+            is_appended: !config.clear_all && !is_set(&parameter.name),
+        };
+        report
+            .notices
+            .extend(written.check(placement, "removeQueryParameters"));
+    }
+}
+
 #[derive(Debug)]
 struct Transformation {
     clears: bool,
@@ -79,6 +107,7 @@ struct Transformation {
 struct Parameter {
     name: Text,
     value: Template,
+    reads_caller: bool,
     keeps_values: bool,
 }
 
@@ -90,19 +119,22 @@ impl InlinePolicy for Transformation {
         }
         for parameter in &self.set {
             let value = match parameter.value.evaluate_text(exchange) {
-                Ok(Some(value)) => value,
+                Ok(Some(value)) => Some(parameter_value(&value)),
                 Err(error) if error.is_missing_secret() => {
                     return internal_error(error.to_string());
                 }
                 // Any other value that fails to evaluate is skipped, as in the reference engine.
-                Ok(None) | Err(_) => continue,
+                Ok(None) | Err(_) => None,
             };
-            let value = Some(parameter_value(&value));
             let query = &mut exchange.request.query;
-            if parameter.keeps_values {
+            let is_appended = parameter.keeps_values && value.is_some();
+            if is_appended {
                 query.append(parameter.name.clone(), value);
-            } else {
+            } else if value.is_some() {
                 query.set(&parameter.name, value);
+            }
+            if parameter.reads_caller && !is_appended {
+                query.remove_received(&parameter.name);
             }
         }
         for name in &self.remove {
