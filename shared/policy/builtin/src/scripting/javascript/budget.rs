@@ -24,6 +24,8 @@ const INTERRUPT_POLLS_MAX: u32 = 20_000;
 pub(super) struct Budget {
     started: RefCell<Option<Start>>,
     polls: Cell<u32>,
+    /// Whether a poll has told the engine to stop.
+    pub(super) was_interrupted: Cell<bool>,
     /// The HTTP calls for which the script waits, which ends its run.
     pub(super) calls: OnceCell<String>,
 }
@@ -38,6 +40,7 @@ impl Budget {
     /// Begins a run on this thread.
     pub(super) fn start(&self, clock: &Arc<dyn TimeAndRandom>) {
         self.polls.set(0);
+        self.was_interrupted.set(false);
         self.started.replace(Some(Start {
             clock: Arc::clone(clock),
             nanos: clock.nanos(),
@@ -48,7 +51,8 @@ impl Budget {
     /// Counts a poll of the engine, and returns whether the run must stop.
     pub(super) fn poll(&self) -> bool {
         self.polls.set(self.polls.get() + 1);
-        self.is_used_up()
+        self.was_interrupted.set(self.is_used_up());
+        self.was_interrupted.get()
     }
 
     pub(super) fn is_used_up(&self) -> bool {

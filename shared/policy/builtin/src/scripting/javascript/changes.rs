@@ -1,6 +1,6 @@
 //! What a script has changed, as the prelude collects it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use http::{
     HeaderValue, StatusCode,
@@ -9,7 +9,7 @@ use http::{
 use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 use tidegate_expression::{Text, Value};
-use tidegate_policy::{Exchange, Failure, Headers};
+use tidegate_policy::{Exchange, Failure, Headers, Query};
 
 use super::message::{MessageChanges, to_value};
 use crate::{
@@ -18,7 +18,16 @@ use crate::{
 };
 
 /// A header that a script may have changed, with all its values.
-type HeaderPatch = (String, Vec<String>);
+#[derive(Debug, Deserialize)]
+struct HeaderPatch {
+    name: String,
+    values: Vec<String>,
+    /// Whether the script has set or removed it.
+    is_replaced: bool,
+}
+
+/// Maximum request headers that a script may remove. Each costs a scan on the worker.
+const REMOVED_MAX: usize = 1024;
 
 /// With more changes, headers become a map, which limits their number.
 const LINE_PATCHES_MAX: usize = 16;
@@ -37,6 +46,8 @@ pub(super) struct Changes {
     is_host_set: bool,
     response_headers: Vec<HeaderPatch>,
     parameters: Option<Vec<(String, Option<String>)>>,
+    /// The parameters that the script has set or removed.
+    replaced_parameters: BTreeSet<String>,
     status: Option<i64>,
     attributes: BTreeMap<String, Json>,
     removed: Vec<String>,
@@ -64,6 +75,45 @@ impl Changes {
         Some(failure)
     }
 
+    fn apply_parameters(&self, query: &mut Query) {
+        if self.parameters.is_none() && self.replaced_parameters.is_empty() {
+            return;
+        }
+        let before = query.parameters().to_vec();
+        let is_replaced = |name: &str| self.replaced_parameters.contains(name);
+        let pairs = before
+            .iter()
+            .map(|known| (known.name.as_str(), known.value.as_deref()));
+        let received: BTreeMap<_, _> = pairs
+            .clone()
+            .zip(&before)
+            .filter(|(_, known)| known.is_received())
+            .collect();
+        let after: Vec<_> = match &self.parameters {
+            Some(list) => list
+                .iter()
+                .map(|(name, value)| (name.as_str(), value.as_deref()))
+                .collect(),
+            None if before
+                .iter()
+                .any(|known| is_replaced(&known.name) || is_replaced(&known.decoded_name())) =>
+            {
+                pairs.collect()
+            }
+            None => return,
+        };
+        query.clear();
+        for pair in after {
+            let (name, value) = (parameter_name(pair.0), pair.1.map(parameter_value));
+            match received.get(&pair).filter(|_| !is_replaced(pair.0)) {
+                // The client has encoded a name that the script has replaced.
+                Some(sent) if is_replaced(&sent.decoded_name()) => {}
+                Some(_) => query.append_received(name, value),
+                None => query.append(name, value),
+            }
+        }
+    }
+
     /// Puts headers, parameters, status and attributes into the exchange.
     pub(super) fn apply(&self, exchange: &mut Exchange) -> Result<(), String> {
         if let (Some(changes), Some(message)) = (&self.message, &mut exchange.message) {
@@ -76,13 +126,17 @@ impl Changes {
             has_host,
         )?;
         patch(&mut exchange.response.headers, &self.response_headers, true)?;
-        if let Some(list) = &self.parameters {
-            let query = &mut exchange.request.query;
-            query.clear();
-            for (name, value) in list {
-                query.append(parameter_name(name), value.as_deref().map(parameter_value));
-            }
+        let removed = self
+            .request_headers
+            .iter()
+            .filter(|patch| patch.is_replaced && patch.values.is_empty());
+        if removed.clone().count() > REMOVED_MAX {
+            return Err("too many removed headers".to_owned());
         }
+        for name in removed.filter_map(|patch| HeaderName::from_bytes(patch.name.as_bytes()).ok()) {
+            exchange.request.remove_received_header(&name);
+        }
+        self.apply_parameters(&mut exchange.request.query);
         if let Some(code) = self.status {
             exchange.response.status = status(code)
                 .ok_or_else(|| format!("response.status: {code} is not a valid status"))?;
@@ -113,9 +167,13 @@ impl Changes {
 }
 
 fn patch(headers: &mut Headers, patches: &[HeaderPatch], may_set_host: bool) -> Result<(), String> {
-    for (text, values) in patches
+    for HeaderPatch {
+        name: text,
+        values,
+        is_replaced,
+    } in patches
         .iter()
-        .filter(|(name, _)| may_set_host || name != HOST.as_str())
+        .filter(|patch| may_set_host || patch.name != HOST.as_str())
     {
         let invalid = || format!("header {text:?} cannot be sent");
         let name = match HeaderName::from_bytes(text.as_bytes()) {
@@ -123,16 +181,19 @@ fn patch(headers: &mut Headers, patches: &[HeaderPatch], may_set_host: bool) -> 
             Err(_) if values.is_empty() => continue,
             Err(_) => return Err(invalid()),
         };
-        // Bytes that are not UTF-8 stay as they are in a header that was only read.
-        if headers
-            .find_all(&name)
-            .map(String::from_utf8_lossy)
-            .eq(values.iter().map(String::as_str))
+        // Values that were only read stay as they are: they are still the client's, and need not be UTF-8.
+        let mut kept = headers.find_all(&name).count();
+        let first = values.iter().take(kept).map(String::as_str);
+        if *is_replaced
+            || !headers
+                .find_all(&name)
+                .map(String::from_utf8_lossy)
+                .eq(first)
         {
-            continue;
+            headers.discard(&name);
+            kept = 0;
         }
-        headers.discard(&name);
-        for value in values {
+        for value in values.iter().skip(kept) {
             let value = HeaderValue::from_bytes(value.as_bytes()).map_err(|_error| invalid())?;
             if values.len() == 1 && patches.len() <= LINE_PATCHES_MAX {
                 headers.put(&name, &value);

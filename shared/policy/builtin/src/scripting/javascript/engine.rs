@@ -16,6 +16,7 @@ use tidegate_pattern::{Pattern, ReplaceError};
 use super::{
     budget::Budget,
     calls, prelude,
+    promises::Promises,
     protocol::{Collected, RunOutcome, RunRequest, RunResponse},
 };
 
@@ -90,6 +91,7 @@ pub(super) fn run(
     clock: &Arc<dyn TimeAndRandom>,
 ) -> Result<RunResponse, String> {
     let Engine { context, budget } = Engine::new()?;
+    let promises = Promises::track(context.runtime());
     let (script, calls) = calls::rewrite(request.source);
     budget.start(clock);
     let collected = context.with(|ctx| {
@@ -106,6 +108,7 @@ pub(super) fn run(
                 ctx.globals().set(name, value)?;
             }
             let value: Value<'_> = ctx.eval_with_options(script, options())?;
+            let value = promises.settle(&ctx, value, &begun.get("completeCall")?)?;
             collect.call((value,))
         };
         run().catch(&ctx).map_err(text)
@@ -113,6 +116,8 @@ pub(super) fn run(
     // A script can catch the exception that suspends it, so nothing that it did afterwards counts.
     let outcome = match budget.calls.get() {
         Some(calls) => Ok(RunOutcome::Suspended(calls.clone())),
+        // A promise turns the interruption of its executor into a rejection, which a script can catch.
+        None if budget.was_interrupted.get() && collected.is_ok() => Err("interrupted".to_owned()),
         None => collected.map(RunOutcome::Finished),
     };
     Ok(RunResponse {

@@ -1,5 +1,7 @@
 //! The `message` of a script in a message phase.
 
+use std::collections::BTreeSet;
+
 use serde::Deserialize;
 use serde_json::{Map, Value as Json, json};
 use tidegate_expression::{Text, Value};
@@ -12,6 +14,9 @@ use crate::support::json::to_json;
 #[derive(Debug, Deserialize)]
 pub(super) struct MessageChanges {
     headers: Option<Vec<(String, String)>>,
+    /// The names that the script has set or removed, in lower case.
+    #[serde(default, rename = "replacedHeaders")]
+    replaced_headers: BTreeSet<String>,
     content: Option<String>,
     attributes: Map<String, Json>,
 }
@@ -41,9 +46,25 @@ pub(super) fn describe(message: &Message) -> Json {
 
 impl MessageChanges {
     pub(super) fn apply(&self, message: &mut Message) -> Result<(), String> {
+        let key = |name: &str, value: &[u8]| {
+            (
+                name.to_lowercase(),
+                String::from_utf8_lossy(value).into_owned(),
+            )
+        };
+        let received = message
+            .headers
+            .received()
+            .map(|(name, value)| key(name, value));
+        let received: BTreeSet<_> = received
+            .filter(|(name, _)| !self.replaced_headers.contains(name))
+            .collect();
         if let Some(headers) = &self.headers {
             message.headers = headers.iter().cloned().collect();
         }
+        message.headers.mark_received(|name, value| {
+            !received.is_empty() && received.contains(&key(name, value))
+        });
         if let Some(content) = &self.content {
             message.content.set(content.clone().into());
         }

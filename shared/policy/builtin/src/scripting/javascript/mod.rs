@@ -15,6 +15,9 @@ mod message;
 mod object_model_tests;
 mod policy;
 mod prelude;
+#[cfg(test)]
+mod promise_tests;
+mod promises;
 mod protocol;
 mod request_details;
 mod respond;

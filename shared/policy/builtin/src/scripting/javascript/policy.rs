@@ -5,10 +5,11 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::StatusCode;
 use tidegate_expression::{Requirements, Text};
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallError, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    Declaration, Exchange, Failure, OffloadError, Outcome, Phase, PolicyKind, Progress, Protection,
-    ScriptProcessError, Services,
+    Declaration, Exchange, Failure, OffloadError, Outcome, Phase, Placement, PolicyKind, Progress,
+    Protection, ScriptProcessError, Services, StepReport,
 };
 
 use super::{
@@ -39,7 +40,7 @@ impl PolicyKind for Javascript {
         protection: Protection::Custom,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = JavascriptConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -74,6 +75,24 @@ impl PolicyKind for Javascript {
         });
         let (head, body) = (head.map(Arc::new), body.map(Arc::new));
         Ok(on_either_half(Scripts { head, body }, needs))
+    }
+}
+
+fn check_placement(config: &JavascriptConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    let [script, request, request_content, response, response_content] =
+        script_fields(config).map(|(_, text)| text.is_some_and(|text| !text.trim().is_empty()));
+    let (request, response) = (request || request_content, response || response_content);
+    let is_misplaced = match placement.phase {
+        Some(Phase::Request | Phase::MessageRequest) => response && !request,
+        Some(Phase::Response | Phase::MessageResponse) => request && !response,
+        _ => false,
+    };
+    if is_misplaced && !script {
+        let message = "the step does nothing, because its scripts are for the other phase";
+        let notice = Notice::new(NoticeCode::UnusedStep, "configuration", message);
+        report
+            .notices
+            .push(notice.with_remedy("Use `script`, or move the step."));
     }
 }
 

@@ -203,6 +203,8 @@
     #host;
     // The names whose lists may have changed. Without it, `#given` holds pairs instead of lists by name.
     #touched;
+    // The names that were set or removed, so that nothing of the client's remains under them.
+    #replaced;
     constructor(list, isGrouped) {
       super();
       this.#given = list;
@@ -244,7 +246,9 @@
     put(name, value) { const before = this[READ](name); this.set(name, value); return before; }
     remove(name) {
       const key = this.normal(name);
-      if (this.#lists().delete(key)) this.#touched?.add(key);
+      this.#lists().delete(key);
+      this.#touched?.add(key);
+      (this.#replaced ??= new Set()).add(key);
       return this;
     }
     //#if setAll containsAllKeys ValueMap ValuesMap deeplyEquals iterator
@@ -282,10 +286,11 @@
       values.#touched.forEach((name) => {
         const list = [];
         values.#built.get(name)?.forEach((value) => list.push(values.kept(value)));
-        patches.push([name, list]);
+        patches.push([name, list, values.#replaced?.has(name) === true]);
       });
       return patches;
     }
+    static replaced(values) { return values.#replaced && [...values.#replaced]; }
     // The client's `Host` reaches the endpoint only if a policy sets it, which replaces its list.
     static isHostSet(values) { return values.#built?.get('host') !== values.#host; }
   }
@@ -473,6 +478,7 @@
       });
       messageChanges = () => ({
         headers: Values.changes(headers)?.map(([name, value]) => [spellings.get(name), value]),
+        replacedHeaders: Values.replaced(headers),
         content: data.message.content === content ? null : textOrNull(data.message.content),
         attributes: own,
       });
@@ -541,21 +547,28 @@
     }
     //#end
 
+    // Runs the callback of the next call, which may add calls and jobs. Returns whether there was a call.
+    let completed = 0;
+    const completeCall = () => completed < calls.length && Boolean(calls[completed++].wait());
+
     const collect = (value) => {
-      // A callback may add calls.
-      for (const call of calls) call.wait();
       const valueText = textOrNull(value), changes = { __proto__: null };
       if (text(result.state) === State.FAILURE) {
         changes.isFailed = true;
         changes.code = Number(result.code) | 0;
         for (const name of ['error', 'key', 'contentType']) changes[name] = textOrNull(result[name]);
+      } else if (text(result.state) !== State.SUCCESS) {
+        throw new TypeError('result.state is neither State.SUCCESS nor State.FAILURE');
       }
       if (requestHeaders) {
         changes.isHostSet = Values.isHostSet(requestHeaders);
         changes.requestHeaders = Values.patches(requestHeaders);
       }
       if (responseHeaders) changes.responseHeaders = Values.patches(responseHeaders);
-      if (parameters) changes.parameters = Values.changes(parameters);
+      if (parameters) {
+        changes.parameters = Values.changes(parameters);
+        changes.replacedParameters = Values.replaced(parameters);
+      }
       if (response.status !== status) changes.status = Number(response.status) | 0;
       if (attributes) {
         changes.attributes = Attributes.changed(attributes);
@@ -565,7 +578,7 @@
       if (metrics && stringify(metrics.customMetrics) !== metricsBefore) changes.metrics = metrics.customMetrics;
       return [stringify(changes), valueText];
     };
-    return { globals, collect };
+    return { globals, completeCall, collect };
   };
 
   // A run can reach these classes, although they are no globals.

@@ -3,7 +3,12 @@
 //! `reuse.mjs` freezes all that outlasts a run. A script that changes a global or a prototype therefore raises an error, and a run
 //! that raises any error is repeated in a new engine. That is safe, because a run has no effect until its changes are applied.
 
-use std::{cell::RefCell, sync::Arc, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+    sync::Arc,
+    time::Duration,
+};
 
 use rquickjs::{CatchResultExt, Function, Module, Persistent};
 use tidegate_expression::TimeAndRandom;
@@ -42,6 +47,8 @@ struct Kept {
     /// It must be dropped before its engine.
     run: Persistent<Function<'static>>,
     engine: Engine,
+    /// Whether a run has created a promise.
+    has_promise: Rc<Cell<bool>>,
     used_nanos: u64,
     /// The runs in a row that have needed a new engine.
     repeats: u32,
@@ -73,8 +80,13 @@ pub(super) fn run(
         };
         kept.used_nanos = now;
         let response = kept.run(request, clock);
-        // Jobs of promises never run, and would keep the data of their run.
-        if response.outcome.is_ok() && !kept.engine.context.runtime().is_job_pending() {
+        // Only a new engine runs jobs. This one is dropped, because they hold the data of their run.
+        let is_asynchronous =
+            kept.has_promise.get() || kept.engine.context.runtime().is_job_pending();
+        if response.outcome.is_ok() {
+            if is_asynchronous {
+                return Ok(NEEDS_NEW_ENGINE);
+            }
             engines.push(kept);
         }
         Ok(response)
@@ -97,10 +109,17 @@ impl Kept {
             let run: Function<'_> = prepare().catch(&ctx).map_err(text)?;
             Ok::<_, String>(Persistent::save(&ctx, run))
         })?;
+        let has_promise = Rc::new(Cell::new(false));
+        let flag = Rc::clone(&has_promise);
+        engine
+            .context
+            .runtime()
+            .set_promise_hook(Some(Box::new(move |_, _, _, _| flag.set(true))));
         Ok(Self {
             script,
             run,
             engine,
+            has_promise,
             used_nanos: 0,
             repeats: 0,
         })
