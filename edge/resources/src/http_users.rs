@@ -41,7 +41,12 @@ impl HttpUsers {
             let value = ConfigError::template(format!("{path}.value"), &header.value)?;
             Ok((name, value))
         });
-        let condition = config.condition.as_deref().unwrap_or(DEFAULT_CONDITION);
+        // A blank condition always holds, and would accept every password.
+        let condition = config
+            .condition
+            .as_deref()
+            .filter(|text| !text.trim().is_empty());
+        let condition = condition.unwrap_or(DEFAULT_CONDITION);
         Ok(Self {
             method: match config.method.unwrap_or(CallMethod::Post) {
                 CallMethod::Get => Method::GET,

@@ -19,6 +19,23 @@ use tidegate_policy::{
 
 const DEFAULT_USER_CLAIM: &str = "sub";
 
+/// Members by which servers describe a token or its user.
+const TOKEN_MEMBERS: &[&str] = &[
+    "aud",
+    "client_id",
+    "email",
+    "exp",
+    "expires_in",
+    "id",
+    "scope",
+    "scp",
+    "sub",
+    "uid",
+    "user_id",
+    "user_name",
+    "username",
+];
+
 /// Maximum response size in bytes.
 const RESPONSE_BYTES_MAX: u64 = 256 * 1024;
 
@@ -151,6 +168,13 @@ impl OAuth2Server {
         })
     }
 
+    /// Some servers report a bad token with the status 200, and an empty object or a message.
+    fn describes_token(&self, payload: &serde_json::Value) -> bool {
+        let has = |name: &str| !payload[name].is_null();
+        payload.get("error").is_none()
+            && (has(&self.user_claim) || TOKEN_MEMBERS.iter().copied().any(has))
+    }
+
     async fn send(
         &self,
         request: Request<Bytes>,
@@ -245,7 +269,7 @@ impl OAuth2Provider for OAuth2Server {
             let is_active = match payload.get("active") {
                 Some(active) => active.as_bool() == Some(true),
                 // Older servers describe a good token and nothing else.
-                None => payload.get("error").is_none(),
+                None => self.describes_token(&payload),
             };
             Ok(Introspection { is_active, payload })
         })
@@ -269,7 +293,12 @@ impl OAuth2Provider for OAuth2Server {
             if !response.status().is_success() {
                 return Err(unavailable(&response));
             }
-            json_object(response.body())
+            let payload = json_object(response.body())?;
+            let is_empty = payload.as_object().is_some_and(serde_json::Map::is_empty);
+            if is_empty || payload["error"].is_string() || payload["error"].is_object() {
+                return Err(ResourceError::Unexpected("no user".to_owned()));
+            }
+            Ok(payload)
         })
     }
 
@@ -318,6 +347,7 @@ fn options(verify_peer: bool, use_system_proxy: bool) -> Arc<CallOptions> {
         timeout: Duration::from_secs(5),
         response_bytes_max: RESPONSE_BYTES_MAX,
         verify_peer,
+        tolerates_duplicates: true,
         ..CallOptions::default()
     })
 }

@@ -597,23 +597,67 @@ fn a_name_with_many_entries_is_rejected_and_no_outage() {
     );
 }
 
+#[derive(Debug)]
+struct Responding(u16, &'static str);
+impl HttpClient for Responding {
+    fn send(&self, _call: OutboundCall) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>> {
+        Box::pin(async {
+            Ok(http::Response::builder()
+                .status(self.0)
+                .body(Bytes::from(self.1))
+                .unwrap())
+        })
+    }
+}
+
+#[test]
+fn a_blank_condition_accepts_no_wrong_password() {
+    let built = resources(
+        "auth-provider-http-resource",
+        json!({"url": "http://users.test/login", "condition": ""}),
+    );
+    let users = built.authentication("r").unwrap();
+    for status in [200, 401] {
+        let services = Services {
+            http: Rc::new(Responding(status, "")),
+            ..services()
+        };
+        let found = run(users.authenticate("ann", "secret", &services)).unwrap();
+        assert_eq!(found.is_some(), status == 200);
+    }
+}
+
+#[test]
+fn the_status_200_alone_makes_no_token_valid() {
+    let built = resources(
+        "oauth2",
+        json!({"authorizationServerUrl": "http://id.test", "clientId": "a", "clientSecret": "b"}),
+    );
+    let server = built.oauth2("r").unwrap();
+    for (body, is_valid) in [
+        ("{}", false),
+        (r#"{"error": "invalid"}"#, false),
+        (r#"{"sub": "ann"}"#, true),
+    ] {
+        let services = Services {
+            http: Rc::new(Responding(200, body)),
+            ..services()
+        };
+        assert_eq!(
+            run(server.introspect("t", &services)).unwrap().is_active,
+            is_valid,
+            "{body}"
+        );
+        assert_eq!(
+            run(server.user_info("t", &services)).is_ok(),
+            is_valid,
+            "{body}"
+        );
+    }
+}
+
 #[test]
 fn a_failing_http_service_is_an_outage_and_no_wrong_password() {
-    #[derive(Debug)]
-    struct Responding(u16);
-    impl HttpClient for Responding {
-        fn send(
-            &self,
-            _call: OutboundCall,
-        ) -> BoxFuture<'_, Result<http::Response<Bytes>, CallError>> {
-            Box::pin(async {
-                Ok(http::Response::builder()
-                    .status(self.0)
-                    .body(Bytes::new())
-                    .unwrap())
-            })
-        }
-    }
     let built = resources(
         "auth-provider-http-resource",
         json!({"url": "http://users.test/login"}),
@@ -621,7 +665,7 @@ fn a_failing_http_service_is_an_outage_and_no_wrong_password() {
     let users = built.authentication("r").unwrap();
     for (status, expected) in [(200, Some(true)), (401, Some(false)), (503, None)] {
         let services = Services {
-            http: Rc::new(Responding(status)),
+            http: Rc::new(Responding(status, "")),
             ..services()
         };
         let result = run(users.authenticate("ann", "secret", &services));

@@ -27,17 +27,20 @@ pub fn bearer_token(request: &ExchangeRequest) -> Option<Text> {
     }
 }
 
-/// Returns the first bearer token in `Authorization`, or an empty string if it is blank or
-/// oversized.
+/// Returns the bearer token in `Authorization`, or an empty string if it is blank or oversized, or if there is another one,
+/// which an endpoint might take for the verified one.
 #[must_use]
 pub fn bearer_in_header(request: &ExchangeRequest) -> Option<Text> {
-    let mut values = request.headers.find_all(&AUTHORIZATION);
-    values.find_map(|value| {
+    let values = request.headers.find_all(&AUTHORIZATION);
+    let mut tokens = values.filter_map(|value| {
         let text = std::str::from_utf8(value).ok()?.trim_start();
         let (scheme, rest) = text.split_once(' ').unwrap_or((text, ""));
         let is_bearer = scheme.eq_ignore_ascii_case(SCHEME);
-        is_bearer.then(|| Text::from(bounded(rest.trim())))
-    })
+        is_bearer.then(|| bounded(rest.trim()))
+    });
+    let first = tokens.next()?;
+    let is_unique = tokens.all(|other| other == first);
+    Some(Text::from(if is_unique { first } else { "" }))
 }
 
 fn bounded(token: &str) -> &str {
@@ -54,7 +57,7 @@ mod tests {
     use crate::testing::exchange;
 
     #[test]
-    fn uses_first_bearer_value_case_insensitively() {
+    fn uses_the_only_bearer_value_case_insensitively() {
         for (headers, query, expected) in [
             (&[][..], "", None),
             (&["Bearer a.b.c"][..], "", Some("a.b.c")),
@@ -64,6 +67,8 @@ mod tests {
             (&["Basic x"][..], "access_token=z", Some("z")),
             (&[][..], "access_token", Some("")),
             (&["Bearerx y"][..], "", None),
+            (&["Bearer a", "Bearer a"][..], "", Some("a")),
+            (&["Bearer a", "Bearer b"][..], "", Some("")),
         ] {
             let mut request = exchange().request;
             for header in headers {

@@ -307,3 +307,16 @@ fn rejects_invalid_config_with_path() {
         );
     }
 }
+
+#[test]
+fn an_unknown_key_has_no_secret_although_the_template_has_other_text() {
+    let configuration = json!({"secret": "{#api.properties[#keyId]}\n"});
+    for (key, secret, expected) in [("limit", "10\n", true), ("unknown", "\n", false)] {
+        let signature = sign(hmac::HMAC_SHA256, secret, "date: today");
+        let header = format!(r#"keyId="{key}",algorithm="hmac-sha256",signature="{signature}""#);
+        assert_eq!(
+            accepts(&configuration, &mut signed("authorization", &header)),
+            expected
+        );
+    }
+}

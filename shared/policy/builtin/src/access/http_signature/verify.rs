@@ -6,7 +6,7 @@ use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{StatusCode, header::AUTHORIZATION};
 use percent_encoding::percent_decode_str;
-use tidegate_expression::Template;
+use tidegate_expression::{Piece, Template};
 use tidegate_policy::{AsyncPolicy, Exchange, Failure, Outcome, Principal, Progress, Services};
 
 use super::{
@@ -55,10 +55,18 @@ impl SignatureCheck {
         }
         self.check_time(&parsed, now_ms)?;
         let key_id = Variable::new("keyId", parsed.key_id);
-        let secret = self
+        let pieces = self
             .secret
-            .evaluate_text(&key_id.scope_with(exchange))
-            .map_err(|error| format!("secret: {error}"))?
+            .evaluate_pieces(&key_id.scope_with(exchange))
+            .map_err(|error| format!("secret: {error}"))?;
+        // The literal rest, such as a line break, must not become the secret of every unknown key.
+        let secret = pieces
+            .iter()
+            .map(|piece| match piece {
+                Piece::Literal(text) => Some(*text),
+                Piece::Computed(text) => text.as_deref(),
+            })
+            .collect::<Option<String>>()
             .filter(|secret| !secret.is_empty())
             .ok_or("the secret evaluates to nothing")?;
         let key = algorithm.key(secret.as_bytes());

@@ -1,13 +1,15 @@
 //! Compiles and runs the `ip-filtering` policy.
 
 use std::borrow::Cow;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use http::{HeaderName, StatusCode};
 use tidegate_expression::Template;
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection, Services,
+    Declaration, Exchange, Failure, Outcome, Phase, Placement, PolicyKind, Progress, Protection,
+    Services, StepReport,
 };
 
 use super::config::{IpFilteringConfig, IpVersion};
@@ -32,7 +34,7 @@ impl PolicyKind for IpFiltering {
         protection: Protection::Access,
         caller: CallerUse::UsesAddress,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = IpFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -58,6 +60,22 @@ impl PolicyKind for IpFiltering {
             is_inclusive: config.is_inclusive_host_count.unwrap_or(false),
         };
         Ok(Compiled::asynchronous(policy, needs))
+    }
+}
+
+fn check_placement(config: &IpFilteringConfig, _: &Placement<'_>, report: &mut StepReport) {
+    let is_blank = |list: &[String]| {
+        list.iter()
+            .flat_map(|entry| entry.split(','))
+            .all(|entry| entry.trim().is_empty())
+    };
+    let is_blacklist = config.whitelist_ips.is_empty() && !is_blank(&config.blacklist_ips);
+    if is_blank(&config.whitelist_ips) && !is_blacklist {
+        let message = "the list has no address, so it allows every client";
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.whitelistIps", message);
+        report
+            .notices
+            .push(notice.with_remedy("List the addresses."));
     }
 }
 
@@ -92,7 +110,9 @@ impl RequestAddresses {
             .map(str::trim)
             .filter(|text| !text.is_empty())
         {
-            match text.parse::<IpAddr>() {
+            // Some proxies add the client's port, or brackets.
+            let with_port = text.parse::<SocketAddr>().map(|address| address.ip());
+            match with_port.or_else(|_| text.trim_matches(['[', ']']).parse::<IpAddr>()) {
                 // Ignoring the excess would let a client hide its own address.
                 Ok(_) if self.addresses.len() == ADDRESSES_MAX => {
                     return Err(format!("more than {ADDRESSES_MAX} addresses"));

@@ -164,7 +164,7 @@ struct NamedKey {
 
 impl KeySet {
     /// Parses the keys that match the algorithm, skipping others and unknown formats (RFC 7517 §5).
-    /// Fails if none remains.
+    /// A set without any is valid, because it withdraws the keys of the previous one.
     fn parse(content: &[u8], signature: Signature) -> Result<Self, String> {
         #[derive(serde::Deserialize)]
         struct Set {
@@ -176,11 +176,7 @@ impl KeySet {
             let key = VerificationKey::from_jwk(&jwk, signature).ok()?;
             Some(NamedKey { id: jwk.kid, key })
         });
-        let keys: Vec<_> = keys.collect();
-        if keys.is_empty() {
-            return Err(format!("no key for {}", signature.name()));
-        }
-        Ok(Self(keys))
+        Ok(Self(keys.collect()))
     }
 
     /// Verifies a token; returns `None` if its key ID is unknown. A token without a key ID is tried

@@ -17,6 +17,7 @@ use super::{
     verifier::{invalid, unauthorized},
 };
 use crate::access::remote_cache::{FetchSpec, Source, parse_http_url};
+use crate::support::environment::{EnvironmentFields, Field, PerEnvironment, with_placeholders};
 
 const DEFAULT_CLAIM: &str = "jti";
 
@@ -34,10 +35,17 @@ pub(super) struct Revocations {
 }
 
 impl Revocations {
-    pub(super) fn compile(config: Option<&RevocationConfig>) -> Result<Option<Self>, ConfigError> {
+    pub(super) fn compile(
+        config: Option<&RevocationConfig>,
+    ) -> Result<Option<PerEnvironment<Self>>, ConfigError> {
         let Some(config) = config.filter(|config| config.enabled == Some(true)) else {
             return Ok(None);
         };
+        Self::new(&with_placeholders(config))?;
+        PerEnvironment::compile(config.clone(), |config| Self::new(&config)).map(Some)
+    }
+
+    fn new(config: &RevocationConfig) -> Result<Self, ConfigError> {
         let text = config.revocation_list_url.as_deref().unwrap_or_default();
         let url = parse_http_url(text).ok_or_else(|| {
             let expected = "an absolute URL with http or https";
@@ -57,6 +65,7 @@ impl Revocations {
             authorization: config.auth.as_ref().map_or(Ok(None), authorization)?,
             read: Box::new(|content| {
                 let text = std::str::from_utf8(content).map_err(|error| error.to_string())?;
+                let text = text.trim_start_matches('\u{feff}');
                 let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
                 Ok(lines.map(str::to_owned).collect())
             }),
@@ -64,11 +73,11 @@ impl Revocations {
         let claim = config.revocation_claim.as_deref().map(str::trim);
         let claim = claim.filter(|claim| !claim.is_empty());
         let seconds = config.refresh_interval.unwrap_or(DEFAULT_REFRESH_SECONDS);
-        Ok(Some(Self {
+        Ok(Self {
             claim: claim.unwrap_or(DEFAULT_CLAIM).to_owned(),
             refresh_after_ms: seconds.saturating_mul(1000),
             list: Arc::new(Source::new(url, &spec)),
-        }))
+        })
     }
 
     /// Checks that a token is not on the list. A token without the claim passes.
@@ -103,6 +112,46 @@ impl Revocations {
                 Err(Box::new(failure.temporary()))
             }
         }
+    }
+}
+
+impl EnvironmentFields for RevocationConfig {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        let url = self.revocation_list_url.as_mut();
+        let mut fields = vec![Field::new(
+            "revocationCheck.revocationListUrl",
+            url,
+            "https://list.invalid",
+        )];
+        match &mut self.auth {
+            Some(ListSecurity {
+                kind: ListSecurityKind::Basic,
+                basic: Some(user),
+                ..
+            }) => fields.extend([
+                Field::new(
+                    "revocationCheck.auth.basic.username",
+                    user.username.as_mut(),
+                    "",
+                ),
+                Field::new(
+                    "revocationCheck.auth.basic.password",
+                    user.password.as_mut(),
+                    "",
+                ),
+            ]),
+            Some(ListSecurity {
+                kind: ListSecurityKind::Token,
+                token: Some(token),
+                ..
+            }) => fields.push(Field::new(
+                "revocationCheck.auth.token.value",
+                token.value.as_mut(),
+                "",
+            )),
+            _ => {}
+        }
+        fields
     }
 }
 

@@ -219,6 +219,39 @@ fn a_good_token_sets_attributes_and_keeps_its_header() {
 }
 
 #[test]
+fn an_audience_is_matched_as_a_whole_and_the_first_one_names_the_client() {
+    let step = hs256_step(&json!({"extractClaims": true, "clientIdClaim": "aud"}));
+    for audience in [json!("orders-test"), json!(["orders-test", "b"])] {
+        let claims = json!({"aud": audience, "exp": NOW_S});
+        let mut exchange = request(&hs256(&json!({"alg": "HS256"}), &claims));
+        assert_eq!(Fixture::new().run(&step, &mut exchange), None);
+        for source in [
+            "{#context.attributes['jwt.claims']['aud'].contains('orders') == false}",
+            "{#context.attributes['jwt.claims']['aud'].contains('orders-test')}",
+            "{#context.attributes['jwt.claims']['exp'].time == #request.timestamp}",
+            "{#context.attributes['oauth.client_id'] == 'orders-test'}",
+            "{#context.attributes['oauth.client_id'].contains('orders')}",
+        ] {
+            let condition = tidegate_expression::Condition::compile(source).unwrap();
+            assert!(condition.holds(&exchange), "{source} with {audience}");
+        }
+    }
+}
+
+#[test]
+fn selection_rules_see_the_header() {
+    let header = json!({"alg": "HS256", "kid": "north"});
+    let token = super::Token::unverified_of(&hs256(&header, &json!({})).into());
+    let tidegate_expression::Value::Map(token) = token else {
+        panic!("{token:?}");
+    };
+    assert_eq!(
+        token.get("headers"),
+        Some(&tidegate_expression::Value::from(&header))
+    );
+}
+
+#[test]
 fn rejects_wrong_signature_or_algorithm() {
     let fixture = Fixture::new();
     let hs = hs256_step(&json!({}));
@@ -624,7 +657,7 @@ fn rejects_revoked_tokens_and_fails_closed_without_list() {
     assert_eq!(rejection(json!("a")), invalid, "there is no list yet");
     assert_eq!(rejection(Value::Null), None, "it cannot be in any list");
     fixture.advance_seconds(1);
-    *list.0.borrow_mut() = Some(" b \r\n\nc");
+    *list.0.borrow_mut() = Some("\u{feff} b \r\n\nc");
     for (id, expected) in [("a", &None), ("b", &revoked), ("c", &revoked)] {
         assert_eq!(&rejection(json!(id)), expected, "{id}");
     }
@@ -699,4 +732,21 @@ fn keys_are_checked_before_the_first_token() {
         let parsed = super::VerificationKey::parse(key, signature);
         assert_eq!(parsed.is_ok(), is_usable, "{signature:?}");
     }
+}
+
+#[test]
+fn an_empty_key_set_withdraws_the_last_key() {
+    let (fixture, key) = (Fixture::new(), rsa());
+    let step =
+        step(json!({"publicKeyResolver": "JWKS_URL", "resolverParameter": "https://id.test/jwks"}));
+    let is_good = |id: &str| {
+        let token = rs256(&key, &json!({"alg": "RS256", "kid": id}), &json!({}));
+        fixture.run(&step, &mut request(&token)).is_none()
+    };
+    *fixture.issuer.set.borrow_mut() = Some(json!({"keys": [jwk(&key, "1")]}));
+    assert!(is_good("1"));
+    *fixture.issuer.set.borrow_mut() = Some(json!({"keys": []}));
+    fixture.advance_seconds(10);
+    assert!(!is_good("2"), "an unknown id fetches the set");
+    assert!(!is_good("1"));
 }

@@ -20,6 +20,7 @@ use super::{
     revocation::Revocations,
     token::Token,
 };
+use crate::support::environment::PerEnvironment;
 
 const DEFAULT_USER_CLAIM: &str = "sub";
 
@@ -30,7 +31,7 @@ pub struct JwtVerifier {
     keys: Keys,
     types: Option<TypCheck>,
     binding: Option<CertificateBinding>,
-    revocations: Option<Revocations>,
+    revocations: Option<PerEnvironment<Revocations>>,
     user_claim: String,
     client_id_claim: Option<String>,
     extracts_claims: bool,
@@ -96,7 +97,7 @@ impl JwtVerifier {
     #[must_use]
     pub fn client_id(&self, token: &Token) -> Option<Text> {
         match &self.client_id_claim {
-            Some(claim) => token.text_claim(claim).filter(|id| !id.trim().is_empty()),
+            Some(claim) => token.client_claim(claim),
             None => token.content.client_id.clone(),
         }
     }
@@ -131,7 +132,10 @@ impl JwtVerifier {
                     SignatureResult::Invalid(cause) => Err(invalid(cause)),
                     SignatureResult::UnknownKey(source) => Err(match source.cause() {
                         Some(cause) => Box::new(invalid(cause).temporary()),
-                        None => invalid("the key is not in the set"),
+                        None => invalid(format!(
+                            "the key is not in the set, or not for {}",
+                            self.signature.name()
+                        )),
                     }),
                 }
             })),
@@ -147,6 +151,9 @@ impl JwtVerifier {
         services: &Services,
     ) -> Result<(), Box<Failure>> {
         if let Some(revocations) = &self.revocations {
+            let revocations = revocations
+                .get(exchange)
+                .map_err(|cause| Box::new(invalid(cause).temporary()))?;
             revocations.check(&token, services).await?;
         }
         self.accept(&token, key, exchange)

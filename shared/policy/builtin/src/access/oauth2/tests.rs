@@ -245,3 +245,19 @@ fn caches_until_expiry_under_hashed_key() {
         assert_eq!(entry.values().next().and_then(|entry| entry.1), ttl);
     }
 }
+
+#[test]
+fn a_shared_cache_does_not_make_a_token_valid_for_another_api() {
+    let cache = Arc::new(MemoryCache::default());
+    let configuration = json!({"oauthResource": "am", "oauthCacheResource": "tokens"});
+    for (api, is_active) in [("one", true), ("two", false)] {
+        let (_, mut resources) = server(Ok(Introspection {
+            is_active,
+            payload: json!({}),
+        }));
+        resources.insert("tokens", Resource::Cache(Arc::clone(&cache) as _));
+        let mut exchange = request(Some("Bearer t"), resources);
+        Arc::make_mut(&mut exchange.api).id = api.into();
+        assert_eq!(run(&configuration, &mut exchange).is_none(), is_active);
+    }
+}

@@ -94,8 +94,9 @@ impl OAuth2Verifier {
     ) -> Result<Introspection, ResourceError> {
         let (name, provider) = self.provider(exchange)?;
         let cache = self.cache(exchange);
-        // The cache may be shared, so hash the token and scope the key to one server.
-        let key = format!("oauth2:{name}:{}", digest_of(token));
+        // The cache may be shared, so hash the token and scope the key to one server. Another API may
+        // give the same name to another server.
+        let key = format!("oauth2:{}:{name}:{}", exchange.api.id, digest_of(token));
         if let Some(cache) = cache
             && let Ok(Some(cached)) = cache.get(&key, services).await
             && let Ok(payload) = serde_json::from_slice::<serde_json::Value>(&cached)

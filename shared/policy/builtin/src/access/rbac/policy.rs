@@ -2,9 +2,10 @@
 
 use http::StatusCode;
 use tidegate_expression::{Requirements, Value};
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, StepReport,
 };
 
 use super::config::RbacConfig;
@@ -25,7 +26,7 @@ impl PolicyKind for Rbac {
         protection: Protection::Access,
         caller: CallerUse::NeedsUser,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = RbacConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -34,6 +35,14 @@ impl PolicyKind for Rbac {
             is_strict: config.strict.unwrap_or(true),
         };
         Ok(Compiled::inline(policy, Requirements::NONE))
+    }
+}
+
+fn check_placement(config: &RbacConfig, _: &Placement<'_>, report: &mut StepReport) {
+    if config.roles.is_empty() {
+        let message = "no role is required, so even a user with an empty list of roles passes";
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.roles", message);
+        report.notices.push(notice.with_remedy("List the roles."));
     }
 }
 

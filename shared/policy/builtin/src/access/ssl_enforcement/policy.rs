@@ -102,16 +102,12 @@ impl Enforcement {
 impl InlinePolicy for Enforcement {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         let request = &exchange.request;
-        if !self.is_secure(request) {
-            return if self.requires_tls {
-                reject(
-                    StatusCode::FORBIDDEN,
-                    SSL_REQUIRED,
-                    "Access to the resource requires SSL certificate.",
-                )
-            } else {
-                Outcome::Continue
-            };
+        if self.requires_tls && !self.is_secure(request) {
+            return reject(
+                StatusCode::FORBIDDEN,
+                SSL_REQUIRED,
+                "Access to the resource requires SSL certificate.",
+            );
         }
         // A pinned certificate authenticates its subscriber, but its names are unverified and match no list.
         let is_subscriber = request.is_pinned_subscriber && self.certificate_header.is_none();

@@ -79,7 +79,7 @@ fn plaintext_passes_only_if_tls_is_optional() {
         (json!({"requiresSsl": false}), None),
         (
             json!({"requiresSsl": false, "requiresClientAuthentication": true}),
-            None,
+            Some(AUTHENTICATION_REQUIRED),
         ),
     ] {
         let found = outcome(&configuration, &mut exchange());
