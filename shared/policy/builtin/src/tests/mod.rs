@@ -1,8 +1,11 @@
 //! Tests that cover all policies.
 
+mod caller_values;
 mod definitions;
+mod environments;
 mod kafka_conditions;
 mod large_bodies;
 mod messages;
 mod shared_bodies;
 mod shedding;
+mod unusual_inputs;

@@ -5,7 +5,7 @@ use std::fmt::Display;
 
 use http::header::CONTENT_TYPE;
 use http::{HeaderMap, StatusCode};
-use tidegate_policy::{Failure, Outcome};
+use tidegate_policy::{ExchangeRequest, Failure, Outcome};
 
 /// Fails with 400 and the finding's error key. The cause is only logged.
 pub(crate) fn threat_rejection(key: &'static str, cause: impl Display) -> Outcome {
@@ -27,10 +27,26 @@ pub(crate) fn limit(configured: Option<i64>) -> usize {
 /// Returns a message's media types, in lower case and without parameters. If there are several, an
 /// endpoint may use any of them.
 pub(crate) fn media_types(headers: &HeaderMap) -> impl Iterator<Item = String> {
-    headers.get_all(CONTENT_TYPE).into_iter().map(|value| {
+    headers.get_all(CONTENT_TYPE).into_iter().flat_map(|value| {
         let value = String::from_utf8_lossy(value.as_bytes());
-        media_type(&value).to_ascii_lowercase()
+        let unquoted: String = value.split('"').step_by(2).collect();
+        let types = unquoted
+            .split(',')
+            .map(media_type)
+            .filter(|kind| kind.contains('/'));
+        Vec::from_iter(types.map(str::to_ascii_lowercase))
     })
+}
+
+/// Whether a request names no media type, and its body begins with one of `first_bytes`. Many endpoints then guess the format.
+pub(crate) fn is_untyped(request: &ExchangeRequest, first_bytes: &[u8]) -> bool {
+    let body = request.content.bytes().map_or(&[][..], |body| &body[..]);
+    let body = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body);
+    media_types(&request.headers).next().is_none()
+        && body
+            .trim_ascii_start()
+            .first()
+            .is_some_and(|first| first_bytes.contains(first))
 }
 
 /// The type of a `Content-Type`, without parameters.

@@ -8,17 +8,13 @@ use tidegate_policy::{
     Progress, Protection, Services, StepReport,
 };
 
-use super::{
-    config::GraphqlRatelimitConfig,
-    cost::CostError,
-    request::{cost_of_body, cost_of_parameters, is_graphql},
-};
+use super::{config::GraphqlRatelimitConfig, cost::CostError, request::GraphqlRequest};
 use crate::{
     limits::{
         counting::{Allowance, CompiledLimit, PolicyLabels, WeightedRequest, WindowConfig},
         rate_limit::ShortUnit,
     },
-    support::{failures::offload_failure, half::MessageSide},
+    support::failures::offload_failure,
 };
 
 /// Error key used when one query costs too much.
@@ -88,17 +84,12 @@ impl AsyncPolicy for GraphqlRatelimitStep {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        let Some(body) = MessageSide::Request.json_body(exchange) else {
-            let weight = cost_of_parameters(exchange);
-            return self.count(weight, exchange, services);
-        };
-        let is_graphql = is_graphql(exchange);
+        let request = GraphqlRequest::of(exchange);
         Progress::waiting(async move {
-            let weighing = services.run_or_offload(
-                CostEstimate::for_bytes(body.text().len()),
-                &(),
-                move |()| cost_of_body(&body, is_graphql),
-            );
+            let weighing =
+                services.run_or_offload(CostEstimate::for_bytes(request.bytes()), &(), move |()| {
+                    request.cost()
+                });
             match weighing.await {
                 Ok(weight) => self.count(weight, exchange, services).outcome().await,
                 Err(error) => offload_failure(error),

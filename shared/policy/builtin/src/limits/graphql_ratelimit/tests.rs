@@ -6,8 +6,7 @@ use tidegate_json::Document;
 use tidegate_policy::{Exchange, Phase};
 
 use super::cost::{Budget, CostError, Query, cost};
-use super::request::{cost_of_body, cost_of_parameters, is_graphql};
-use crate::support::half::MessageSide;
+use super::request::GraphqlRequest;
 use crate::testing::{chain, compile_error, example, exchange, failure, services};
 
 fn plain(text: &str) -> Result<u64, CostError> {
@@ -117,10 +116,7 @@ fn the_queries_of_a_batch_share_their_bounds() {
 }
 
 fn request_cost(exchange: &Exchange) -> Result<u64, CostError> {
-    match MessageSide::Request.json_body(exchange) {
-        Some(body) => cost_of_body(&body, is_graphql(exchange)),
-        None => cost_of_parameters(exchange),
-    }
+    GraphqlRequest::of(exchange).cost()
 }
 
 fn with_body(content_type: &'static str, body: &str) -> Exchange {

@@ -11,6 +11,10 @@ fn step(policy: &str, configuration: &Value) -> Value {
     json!({"policy": policy, "configuration": configuration})
 }
 
+fn rbac() -> Value {
+    step("rbac", &json!({"roles": ["a"]}))
+}
+
 fn api(kind: &str, mode: &str, flows: &Value) -> Api {
     let listener =
         json!({"type": "http", "paths": [{"path": "/a"}], "entrypoints": [{"type": kind}]});
@@ -70,10 +74,11 @@ fn a_step_has_the_same_findings_inline_and_in_a_group() {
     let login = step("oidc-login", &json!({"logoutPath": "/admin/logout"}));
     let shadow = step("traffic-shadowing", &json!({"target": "http://b"}));
     let (filter, latency) = (
-        step("ip-filtering", &json!({})),
+        step("ip-filtering", &json!({"whitelistIps": ["192.0.2.1"]})),
         step("latency", &json!({})),
     );
-    let conditional = json!({"policy": "rbac", "condition": CAN_FAIL});
+    let conditional =
+        json!({"policy": "rbac", "configuration": {"roles": ["a"]}, "condition": CAN_FAIL});
     let (blocked, best, all) = ("misplaced-step", "best-match", "default");
     for (kind, mode, selectors, step, expected) in [
         ("mcp-proxy", all, &path("/"), &acl, ""),
@@ -141,8 +146,8 @@ fn no_caller_is_known_in_the_flows_of_the_organization() {
             "unknown-caller",
         ),
         (json!([limit("rate-limit", "{#request.remoteAddress}")]), ""),
-        (json!([{"policy": "rbac"}]), "unknown-caller"),
-        (json!([{"policy": "oauth2"}, {"policy": "rbac"}]), ""),
+        (json!([rbac()]), "unknown-caller"),
+        (json!([{"policy": "oauth2"}, rbac()]), ""),
     ] {
         assert_eq!(
             codes(&check_alone(&organization(&steps))),
@@ -154,7 +159,7 @@ fn no_caller_is_known_in_the_flows_of_the_organization() {
 
 #[test]
 fn the_organization_warns_only_the_apis_that_it_harms_and_blocks_none() {
-    let steps = json!([{"policy": "retry"}, {"policy": "mcp-acl"}, {"policy": "rbac"}]);
+    let steps = json!([{"policy": "retry"}, {"policy": "mcp-acl"}, rbac()]);
     let Asset::Organization(organization) = organization(&steps) else {
         panic!()
     };
@@ -249,5 +254,42 @@ fn the_configuration_and_the_condition_decide_on_a_warning() {
             SharedFlows::NONE,
         );
         assert_eq!(codes(&found.own.notices), expected, "{step}");
+    }
+}
+
+#[test]
+fn a_step_that_leaves_a_way_around_it_gets_a_warning() {
+    let claim = json!([{"name": "user", "value": "{#context.attributes['user']}", "appendToExistingArray": true}]);
+    let headers = |list: &str| step("transform-headers", &json!({list: claim}));
+    let mut conditional = headers("addHeaders");
+    conditional["condition"] = json!("{#context.attributes['user'] != null}");
+    let removal = step("transform-headers", &json!({"removeHeaders": ["User"]}));
+    for (steps, expected) in [
+        (vec![headers("addHeaders")], ""),
+        (vec![headers("appendHeaders")], "client-value-kept"),
+        (vec![conditional.clone()], "client-value-kept"),
+        (vec![removal, conditional], ""),
+        (
+            vec![step(
+                "transform-queryparams",
+                &json!({"addQueryParameters": claim}),
+            )],
+            "client-value-kept",
+        ),
+        (
+            vec![step("javascript", &json!({"onResponseScript": "0"}))],
+            "unused-step",
+        ),
+        (
+            vec![step("ip-filtering", &json!({"whitelistIps": [" "]}))],
+            "no-effect",
+        ),
+        (vec![step("rbac", &json!({}))], "no-effect"),
+    ] {
+        let found = check_expanded(
+            &api("proxy", "default", &json!([{"request": steps}])),
+            SharedFlows::NONE,
+        );
+        assert_eq!(codes(&found.own.notices), expected, "{steps:?}");
     }
 }

@@ -10,7 +10,7 @@ use tidegate_policy::{
 use super::{config::JsonThreatProtectionConfig, scan::Limits};
 use crate::{
     support::{failures::offload_failure, half::MessageSide},
-    validation::threat::{limit, media_types, threat_rejection},
+    validation::threat::{is_untyped, limit, media_types, threat_rejection},
 };
 
 /// The `json-threat-protection` policy.
@@ -63,7 +63,8 @@ impl AsyncPolicy for ThreatStep {
         services: &'a Services,
     ) -> Progress<'a> {
         let is_json = media_types(&exchange.request.headers)
-            .any(|kind| kind == "application/json" || kind.ends_with("+json"));
+            .any(|kind| kind == "application/json" || kind.ends_with("+json"))
+            || is_untyped(&exchange.request, b"{[");
         let body = MessageSide::Request.body(exchange).filter(|_| is_json);
         let Some(body) = body.cloned() else {
             return Progress::CONTINUE;

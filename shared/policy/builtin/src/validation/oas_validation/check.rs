@@ -6,7 +6,7 @@ use http::header::COOKIE;
 use percent_encoding::percent_decode_str;
 use serde_json::{Number, Value};
 use tidegate_json::LazyDocument;
-use tidegate_policy::{CostEstimate, Exchange};
+use tidegate_policy::{CostEstimate, Exchange, cookies};
 
 use super::config::{ParameterKind, ValidationOptions};
 use super::spec::{Found, Media, Parameter, ParameterLocation, ParameterStyle, SchemaId, Spec};
@@ -116,7 +116,9 @@ pub(super) fn request(
         }
     }
     let body = MessageSide::Request.json_body(exchange);
-    let is_empty = body.is_none() && !has_body(&exchange.request.headers);
+    let is_streaming =
+        exchange.request.has_unsized_body && exchange.request.content.bytes().is_none();
+    let is_empty = body.is_none() && !is_streaming && !has_body(&exchange.request.headers);
     let is_missing = is_empty && found.operation.is_request_required;
     match &found.operation.request {
         Some(_) if is_missing && options.validate_request_body => {
@@ -198,30 +200,40 @@ fn check_parameter(
     }
     let texts = texts(exchange, found, parameter);
     let label = format!("{:?} parameter {}", parameter.location, parameter.name).to_lowercase();
-    let Some(first) = texts.first() else {
+    if texts.is_empty() {
         if parameter.is_required {
             checks.findings.add(|| format!("{label}: required"));
         }
         return;
-    };
-    let value = match &parameter.form {
+    }
+    // An endpoint may read any occurrence of a repeated parameter.
+    let values: Vec<Value> = match &parameter.form {
         ParameterStyle::Unchecked => return,
-        ParameterStyle::Single(types) => typed(first, types),
+        ParameterStyle::Single(types) => texts.iter().map(|text| typed(text, types)).collect(),
         ParameterStyle::List {
             is_repeated: true,
             item,
-        } => texts.iter().map(|text| typed(text, item)).collect(),
+        } => vec![texts.iter().map(|text| typed(text, item)).collect()],
         ParameterStyle::List {
             is_repeated: false,
             item,
-        } => first.split(',').map(|text| typed(text, item)).collect(),
+        } => texts
+            .iter()
+            .map(|list| {
+                list.split(',')
+                    .map(|text| typed(text, item))
+                    .collect::<Value>()
+            })
+            .collect(),
     };
     if let Some(schema) = parameter.schema {
-        checks.pending.push(PendingValue {
-            label,
-            schema,
-            input: LazyDocument::new(value.to_string().into()),
-        });
+        checks
+            .pending
+            .extend(values.iter().map(|value| PendingValue {
+                label: label.clone(),
+                schema,
+                input: LazyDocument::new(value.to_string().into()),
+            }));
     }
 }
 
@@ -238,9 +250,24 @@ fn texts(exchange: &Exchange, found: &Found<'_>, parameter: &Parameter) -> Vec<S
         }
         ParameterLocation::Query => {
             let given = request.query.parameters().iter();
-            let given = given.filter(|given| decoded(&given.name) == name);
+            let given = given.map(|given| {
+                (
+                    given.name.as_str(),
+                    given.value.as_deref().unwrap_or_default(),
+                )
+            });
+            // A semicolon ends a parameter here, but for many endpoints it is part of the value.
+            let sent = request.query.to_text();
+            let whole = sent
+                .as_deref()
+                .unwrap_or_default()
+                .split('&')
+                .filter_map(|pair| pair.split_once('='));
+            let is_split = !given.clone().any(|(_, value)| value.contains(';'));
             given
-                .map(|given| decoded(given.value.as_deref().unwrap_or_default()))
+                .chain(whole.filter(|(_, value)| is_split && value.contains(';')))
+                .filter(|(known, _)| decoded(known) == name)
+                .map(|(_, value)| decoded(value))
                 .collect()
         }
         ParameterLocation::Header => {
@@ -251,11 +278,11 @@ fn texts(exchange: &Exchange, found: &Found<'_>, parameter: &Parameter) -> Vec<S
         }
         ParameterLocation::Cookie => {
             let values = request.headers.get_all(COOKIE).iter();
-            let pairs = values.filter_map(|value| value.to_str().ok());
-            let pairs = pairs.flat_map(|value| value.split(';'));
-            let pairs = pairs.filter_map(|pair| pair.trim().split_once('='));
-            let pairs = pairs.filter(|(known, _)| *known == name);
-            pairs.map(|(_, value)| value.to_owned()).collect()
+            let pairs = values.flat_map(|value| cookies(value.as_bytes()));
+            let pairs = pairs.filter(|(known, _)| *known == name.as_bytes());
+            pairs
+                .map(|(_, value)| String::from_utf8_lossy(value).into_owned())
+                .collect()
         }
     }
 }
@@ -307,7 +334,9 @@ fn check_body(
         checks.findings.add(|| "content type: several".to_owned());
         return;
     }
-    let Some(media) = described.iter().find(|media| media.matches(&essence)) else {
+    // The most specific range applies.
+    let matching = described.iter().filter(|media| media.matches(&essence));
+    let Some(media) = matching.min_by_key(|media| media.range.matches('*').count()) else {
         if checks_type {
             let finding = || format!("content type {essence:?}: not described");
             checks.findings.add(finding);

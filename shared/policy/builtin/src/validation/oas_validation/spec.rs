@@ -6,6 +6,7 @@ use std::{
 };
 
 use jsonschema::{Draft, Registry};
+use percent_encoding::percent_decode_str;
 use serde_json::{Map, Value, json};
 use tidegate_model::{parse_openapi, reference};
 
@@ -159,7 +160,8 @@ impl Path {
         let mut values = Vec::new();
         for (known, segment) in self.segments.iter().zip(segments) {
             match known {
-                Segment::Literal(text) if text == segment => {}
+                Segment::Literal(text)
+                    if text == segment || percent_decode_str(segment).eq(text.bytes()) => {}
                 Segment::Parameter(name) if !segment.is_empty() => {
                     values.push((name.as_str(), *segment));
                 }

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     support::{failures::offload_failure, half::MessageSide},
-    validation::threat::{limit, media_types, threat_rejection},
+    validation::threat::{is_untyped, limit, media_types, threat_rejection},
 };
 
 /// The `xml-threat-protection` policy.
@@ -70,7 +70,7 @@ impl AsyncPolicy for ThreatStep {
         services: &'a Services,
     ) -> Progress<'a> {
         let is_xml = media_types(&exchange.request.headers).any(|kind| kind.ends_with("xml"));
-        if !is_xml {
+        if !is_xml && !is_untyped(&exchange.request, b"<") {
             return Progress::CONTINUE;
         }
         let body = MessageSide::Request
