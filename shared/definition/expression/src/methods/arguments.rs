@@ -38,6 +38,9 @@ pub(super) fn float(arguments: &[Value], index: usize) -> Result<f64, EvalErrorK
 pub(super) fn list(arguments: &[Value], index: usize) -> Result<Arc<[Value]>, EvalErrorKind> {
     match arguments.get(index) {
         Some(Value::List(items)) => Ok(Arc::clone(items)),
+        Some(Value::Text(text)) if text.is_sole_element() => {
+            Ok(Arc::new([Value::Text(text.plain())]))
+        }
         Some(Value::Text(text)) => {
             let items = text.split_terminator(',').take(ITEMS_MAX + 1);
             let items: Arc<[Value]> = items.map(|item| item.trim().into()).collect();

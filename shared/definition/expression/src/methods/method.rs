@@ -111,6 +111,12 @@ impl Method {
     /// Calls the method on a value that is not null.
     pub(crate) fn call(&self, target: &Value, arguments: &[Value]) -> ValueResult {
         let result = match target {
+            Value::Text(text)
+                if text.is_sole_element() && (self.text.is_none() || self.name() == "contains") =>
+            {
+                self.list
+                    .map(|entry| (entry.run)(&[Value::Text(text.plain())], arguments))
+            }
             Value::Text(text) => self.text.map(|entry| (entry.run)(text, arguments)),
             Value::List(list) => self.list.map(|entry| (entry.run)(list, arguments)),
             Value::Map(map) => self.map.map(|entry| (entry.run)(map, arguments)),

@@ -18,6 +18,7 @@ mod text;
 
 pub(crate) use arguments::compile_anchored;
 pub use dates::DatePattern;
+pub(crate) use dates::{date_of_seconds, is_date_format};
 pub(crate) use entry::ValueResult;
 pub(crate) use list::item;
 pub(crate) use map::entries;

@@ -21,7 +21,10 @@ pub(crate) fn compare(left: &Value, right: &Value) -> Result<Ordering, EvalError
         (Value::Integer(_) | Value::Float(_), Value::Integer(_) | Value::Float(_)) => left
             .to_f64()
             .zip(right.to_f64())
-            .map(|(left, right)| left.total_cmp(&right))
+            .map(|(left, right)| {
+                left.partial_cmp(&right)
+                    .unwrap_or_else(|| left.total_cmp(&right))
+            })
             .ok_or_else(type_error),
         (Value::Object(one), Value::Object(other)) => one.compare(&**other).ok_or_else(type_error),
         _ => decimals::compare(left, right).ok_or_else(type_error),

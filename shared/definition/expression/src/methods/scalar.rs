@@ -29,7 +29,8 @@ pub(super) const METHODS: &[MethodEntry<Value>] = &[
     entry("floatValue", 0..=0, |this, _args| float(this)),
     entry("hashCode", 0..=0, |this, _args| match this {
         Value::Bool(value) => Ok(if *value { 1231 } else { 1237 }.into()),
-        Value::Integer(value) => Ok((value ^ (value >> 32)).into()),
+        Value::Integer(value) if i32::try_from(*value).is_ok() => Ok((*value).into()),
+        Value::Integer(value) => Ok((((value ^ (value >> 32)) << 32) >> 32).into()),
         other => Err(type_error("hashCode", other)),
     }),
     entry("intValue", 0..=0, |this, _args| to_integer(this)),

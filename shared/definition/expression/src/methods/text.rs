@@ -53,7 +53,7 @@ pub(super) const METHODS: &[MethodEntry<Text>] = &[
     }),
     entry("equalsIgnoreCase", 1..=1, |this, args| {
         Ok(any(args, 0)
-            .as_text()
+            .to_text()
             .is_some_and(|other| this.to_lowercase() == other.to_lowercase())
             .into())
     }),
@@ -166,7 +166,7 @@ pub(super) const METHODS: &[MethodEntry<Text>] = &[
     entry("toLowerCase", 0..=1, |this, _args| {
         bounded(this.to_lowercase())
     }),
-    entry("toString", 0..=0, |this, _args| Ok(this.clone().into())),
+    entry("toString", 0..=0, |this, _args| Ok(this.plain().into())),
     entry("toUpperCase", 0..=1, |this, _args| {
         bounded(this.to_uppercase())
     }),

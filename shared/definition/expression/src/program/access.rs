@@ -31,6 +31,9 @@ pub(super) fn element(target: &Value, index: &Value) -> ValueResult {
     match (target, index) {
         (Value::Null, _) => Err(null_error("an element".to_owned())),
         (Value::List(items), Value::Integer(index)) => item(items, *index),
+        (Value::Text(text), Value::Integer(index)) if text.is_sole_element() => {
+            item(&[Value::Text(text.plain())], *index)
+        }
         (Value::Text(text), Value::Integer(index)) => char_at(text, *index),
         (Value::Object(object), Value::Integer(index)) if let Some(bytes) = object.as_bytes() => {
             byte_at(bytes, *index)

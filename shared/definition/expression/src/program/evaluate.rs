@@ -7,6 +7,7 @@ use tidegate_xpath::{TransformError, XPath, XPathValue};
 use super::{
     access::{element, property},
     compiled::Program,
+    date_claims::{self, as_date, as_date_at},
     node::{ChainStep, Kind, Node, PathSource, Pattern, Steps, XPathResultType, XPathSource},
     operators::{apply, negate},
     secrets::SecretCall,
@@ -66,14 +67,6 @@ impl<'s> Evaluator<'s> {
             Kind::Constant(value) => Ok(value.clone()),
             Kind::Path { variable, steps } => self.path(at, variable, steps),
             Kind::This => Ok(self.elements.last().cloned().unwrap_or_default()),
-            Kind::Property {
-                target,
-                key,
-                is_safe,
-            } => match self.eval(target)? {
-                Value::Null if *is_safe => Ok(Value::Null),
-                target => property(&target, key).map_err(at_position(at)),
-            },
             Kind::Index {
                 target,
                 index,
@@ -92,6 +85,7 @@ impl<'s> Evaluator<'s> {
                 arguments,
                 is_safe,
             } => {
+                let nodes = (&**target, &**arguments);
                 let target = self.eval(target)?;
                 if target.is_null() && *is_safe {
                     return Ok(Value::Null);
@@ -107,7 +101,7 @@ impl<'s> Evaluator<'s> {
                 } else if method.is_superlinear(arguments.first()) {
                     self.charge(at, BACKTRACKING_STEPS)?;
                 }
-                method.call(&target, &arguments).map_err(at_position(at))
+                date_claims::call(method, nodes, &target, &arguments).map_err(at_position(at))
             }
             Kind::Static {
                 function,
@@ -134,6 +128,16 @@ impl<'s> Evaluator<'s> {
     fn eval_rest(&mut self, node: &Node) -> EvalResult {
         let at = node.at;
         match &node.kind {
+            Kind::Property {
+                target,
+                key,
+                is_safe,
+            } => match self.eval(target)? {
+                Value::Null if *is_safe => Ok(Value::Null),
+                value => property(&value, key)
+                    .or_else(|_number| property(&as_date(target, &value), key))
+                    .map_err(at_position(at)),
+            },
             Kind::Secret(Ok(call)) => self.secret(at, call).map_err(at_position(at)),
             Kind::Secret(Err(expected)) => {
                 let error = EvalErrorKind::Secret(format!("expected {expected}"));
@@ -193,10 +197,13 @@ impl<'s> Evaluator<'s> {
             BinaryOp::And => Ok((self.boolean(left)? && self.boolean(right)?).into()),
             BinaryOp::Or => Ok((self.boolean(left)? || self.boolean(right)?).into()),
             _ => {
-                let left = self.eval(left)?;
-                let right = self.eval(right)?;
-                self.charge(at, cost(&left))?;
-                apply(op, &left, &right).map_err(at_position(at))
+                let (one, other) = (self.eval(left)?, self.eval(right)?);
+                self.charge(at, cost(&one))?;
+                apply(op, &one, &other)
+                    .or_else(|error| {
+                        apply(op, &as_date(left, &one), &as_date(right, &other)).or(Err(error))
+                    })
+                    .map_err(at_position(at))
             }
         }
     }
@@ -235,9 +242,10 @@ impl<'s> Evaluator<'s> {
                 return Err(at_position(at)(EvalErrorKind::NoProperty { name, target }));
             }
         };
-        for segment in segments.get(used..).unwrap_or_default() {
+        for (depth, segment) in segments.iter().enumerate().skip(used) {
             value = match segment {
-                Segment::Key(key) => property(&value, key),
+                Segment::Key(key) => property(&value, key)
+                    .or_else(|_number| property(&as_date_at(&segments[..depth], &value), key)),
                 Segment::Index(index) => element(&value, &Value::Integer(*index)),
             }
             .map_err(at_position(at))?;
@@ -380,7 +388,7 @@ impl<'s> Evaluator<'s> {
         if which == SelectMode::Last {
             selected.drain(..selected.len().saturating_sub(1));
         }
-        if is_map {
+        if is_map && (which == SelectMode::All || !selected.is_empty()) {
             return Ok(map_of(&selected).into());
         }
         Ok(match which {
@@ -469,6 +477,7 @@ pub(super) fn wrong_type(operation: &str, found: &Value) -> EvalErrorKind {
 fn elements_of(target: &Value, operation: &str) -> Result<Arc<[Value]>, EvalErrorKind> {
     match target {
         Value::List(items) => Ok(Arc::clone(items)),
+        Value::Text(text) if text.is_sole_element() => Ok(Arc::new([Value::Text(text.plain())])),
         Value::Map(map) => match entries(map) {
             Value::List(items) => Ok(items),
             _ => Ok(Arc::new([])),

@@ -176,3 +176,26 @@ fn lint_finds_what_fails_for_every_request() {
         assert_eq!(lint(source), Ok(()), "{source}");
     }
 }
+
+#[test]
+fn equals_ignore_case_reads_a_header_as_text() {
+    check("'FR'.equalsIgnoreCase(#request.headers['Country'])", true);
+    check("'null'.equalsIgnoreCase(#request.headers['None'])", false);
+}
+
+#[test]
+fn hash_codes_of_integers_have_32_bits() {
+    check("(-7).hashCode()", -7);
+    check("(4294967298L).hashCode()", 3);
+}
+
+#[test]
+fn negative_zero_is_not_below_zero() {
+    check("-0.0 < 0", false);
+}
+
+#[test]
+fn the_first_of_no_entries_is_null() {
+    check("#routing.^[value == 'none']", Value::Null);
+    check("#routing.?[value == 'none'].size()", 0);
+}

@@ -2,8 +2,11 @@
 //! time.
 
 mod access;
+#[cfg(test)]
+mod claim_tests;
 mod compile;
 mod compiled;
+mod date_claims;
 mod evaluate;
 mod fold;
 #[cfg(test)]

@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// A scope whose variables are the fields of a JSON document.
-struct Document(Value);
+pub(super) struct Document(pub(super) Value);
 
 #[derive(Debug)]
 struct Fixed;

@@ -11,7 +11,7 @@ impl Value {
             Self::Null => None,
             Self::Bool(true) => Some(Text::constant("true")),
             Self::Bool(false) => Some(Text::constant("false")),
-            Self::Text(text) => Some(text.clone()),
+            Self::Text(text) => Some(text.plain()),
             Self::Object(object) => Some(object.to_text()),
             Self::Integer(_) | Self::Float(_) | Self::List(_) | Self::Map(_) => {
                 let mut out = String::new();

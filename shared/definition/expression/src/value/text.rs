@@ -14,6 +14,7 @@ pub struct Text(Repr);
 enum Repr {
     Constant(&'static str),
     Shared(Arc<str>),
+    SoleElement(Arc<str>),
 }
 
 impl Text {
@@ -23,12 +24,31 @@ impl Text {
         Self(Repr::Constant(text))
     }
 
+    /// Creates text that abbreviates a list of one element, as a token's `aud` may (RFC 7519 §4.1.3). Indexes,
+    /// selections, `contains` and the methods that only lists have see that list; everything else sees text.
+    #[must_use]
+    pub fn sole_element(text: &str) -> Self {
+        Self(Repr::SoleElement(text.into()))
+    }
+
+    pub(crate) fn is_sole_element(&self) -> bool {
+        matches!(self.0, Repr::SoleElement(_))
+    }
+
+    /// Returns a copy that is only text.
+    pub(crate) fn plain(&self) -> Self {
+        match &self.0 {
+            Repr::SoleElement(text) => Self(Repr::Shared(Arc::clone(text))),
+            Repr::Constant(_) | Repr::Shared(_) => self.clone(),
+        }
+    }
+
     /// Returns the text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         match &self.0 {
             Repr::Constant(text) => text,
-            Repr::Shared(text) => text,
+            Repr::Shared(text) | Repr::SoleElement(text) => text,
         }
     }
 }

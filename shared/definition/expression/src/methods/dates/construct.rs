@@ -70,6 +70,21 @@ pub(super) fn of_epoch(kind: Kind, args: &[Value], unit_ms: i64) -> ValueResult 
     Ok(object(Moment::new(kind, civil, 0)))
 }
 
+/// Converts a number of seconds since the Unix epoch to a `Date`, without their fraction.
+pub(crate) fn date_of_seconds(seconds: &Value) -> Option<Value> {
+    let whole = match seconds {
+        Value::Integer(_) => seconds.clone(),
+        Value::Float(seconds) => Value::Float(seconds.trunc()),
+        _ => return None,
+    };
+    of_epoch(Kind::Date, &[whole], 1000).ok()
+}
+
+/// Whether a value formats dates.
+pub(crate) fn is_date_format(value: &Value) -> bool {
+    matches!(value, Value::Object(object) if object.as_any().is_some_and(<dyn std::any::Any>::is::<Format>))
+}
+
 pub(super) fn of_parts(kind: Kind, args: &[Value]) -> ValueResult {
     let part = |index: usize| match args.get(index) {
         None => Ok(0),

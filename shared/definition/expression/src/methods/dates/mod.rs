@@ -14,5 +14,6 @@ mod table;
 mod tests;
 mod zone;
 
+pub(crate) use construct::{date_of_seconds, is_date_format};
 pub use date_pattern::DatePattern;
 pub(super) use table::{METHODS, STATICS, find_constant};

@@ -52,10 +52,17 @@ impl Token {
         let (signed, signature) = text.rsplit_once('.')?;
         let (header, claims) = signed.split_once('.')?;
         let header = serde_json::from_slice(&decode(header)?).ok()?;
-        let Value::Map(claims) = parse_json(&decode(claims)?).ok()? else {
+        let Value::Map(mut claims) = parse_json(&decode(claims)?).ok()? else {
             return None;
         };
         decode(signature)?;
+        if let Some(audience) = claims
+            .get("aud")
+            .and_then(Value::as_text)
+            .map(Text::sole_element)
+        {
+            Arc::make_mut(&mut claims).insert("aud", audience);
+        }
         let content = Content {
             header,
             validity: Validity::of(&claims),
@@ -91,8 +98,17 @@ impl Token {
     /// If no claim has that name, it is read as a path into nested claims, such as
     /// `realm_access.name`.
     pub(super) fn text_claim(&self, name: &str) -> Option<Text> {
+        self.claim(name)?.to_text()
+    }
+
+    /// Returns the client that a claim names: of a list, the first element.
+    pub(super) fn client_claim(&self, name: &str) -> Option<Text> {
+        usable_id(first(self.claim(name)?)?)
+    }
+
+    fn claim(&self, name: &str) -> Option<&Value> {
         let claims = &self.content.claims;
-        claims.get(name).or_else(|| nested(claims, name))?.to_text()
+        claims.get(name).or_else(|| nested(claims, name))
     }
 
     /// Returns the unverified token, as selection rules see it in `#context.attributes['jwt']`.
@@ -112,20 +128,33 @@ impl Token {
 }
 
 fn standard_client_id(claims: &ValueMap) -> Option<Text> {
-    let audience = || match claims.get("aud")? {
+    claims
+        .get("azp")
+        .and_then(usable_id)
+        .or_else(|| usable_id(first(claims.get("aud")?)?))
+        .or_else(|| usable_id(claims.get("client_id")?))
+}
+
+fn first(claim: &Value) -> Option<&Value> {
+    match claim {
         Value::List(all) => all.first(),
         one => Some(one),
-    };
-    let usable = |id: Option<&Value>| id?.to_text().filter(|id| !id.trim().is_empty());
-    usable(claims.get("azp"))
-        .or_else(|| usable(audience()))
-        .or_else(|| usable(claims.get("client_id")))
+    }
+}
+
+fn usable_id(id: &Value) -> Option<Text> {
+    id.to_text().filter(|id| !id.trim().is_empty())
 }
 
 fn unverified(text: &Text, claims: Arc<ValueMap>) -> Value {
     let mut token = ValueMap::new();
     token.insert("token", text.clone());
     token.insert("claims", Value::Map(claims));
+    let header = text.split_once('.').and_then(|(header, _)| decode(header));
+    token.insert(
+        "headers",
+        header.and_then(|header| parse_json(&header).ok()),
+    );
     token.into()
 }
 
