@@ -15,5 +15,5 @@ mod set;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use schema::{BACKTRACKING_TIME_MAX, Schema, options};
+pub(crate) use schema::{BACKTRACKING_TIME_MAX, Options, Schema, options};
 pub(crate) use set::SchemaSet;

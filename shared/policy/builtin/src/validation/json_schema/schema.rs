@@ -21,7 +21,7 @@ pub(crate) const BACKTRACKING_TIME_MAX: Duration = Duration::from_millis(100);
 /// Backtracking limit for one pattern on one name.
 const NAME_BACKTRACKS_MAX: usize = 500;
 
-pub(super) type Options<'r> = ValidationOptions<'r, Arc<dyn Retrieve>, Documents>;
+pub(crate) type Options<'r> = ValidationOptions<'r, Arc<dyn Retrieve>, Documents>;
 
 /// Returns the default options for compiling a schema.
 pub(crate) fn options<'r>() -> Options<'r> {

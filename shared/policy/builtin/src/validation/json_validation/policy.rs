@@ -15,6 +15,7 @@ use tidegate_policy::{
 };
 
 use super::config::JsonValidationConfig;
+use super::formats::with_formats;
 use crate::support::failures::{continue_with_error, offload_failure};
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 use crate::support::schema_registry::Referenced;
@@ -54,7 +55,7 @@ impl PolicyKind for JsonValidation {
             needs |= message.needs();
         }
         let policy = Validation {
-            schema: Arc::new(compile_schema(&config.schema, &[])?),
+            schema: Arc::new(compile_with(&config.schema, &[], Formats::Extended)?),
             error_message,
             allows_invalid_responses: config.straight_respond_mode.unwrap_or(false),
         };
@@ -62,8 +63,25 @@ impl PolicyKind for JsonValidation {
     }
 }
 
+/// Which values of `format` a schema knows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Formats {
+    /// Those of its draft.
+    Standard,
+    /// Also those of [`with_formats`].
+    Extended,
+}
+
 /// Compiles a schema, which may refer to some others; nothing is fetched.
 pub(crate) fn compile_schema(text: &str, others: &[Referenced]) -> Result<Schema, ConfigError> {
+    compile_with(text, others, Formats::Standard)
+}
+
+fn compile_with(
+    text: &str,
+    others: &[Referenced],
+    formats: Formats,
+) -> Result<Schema, ConfigError> {
     let invalid = |found: String, expected: &str| ConfigError::new("schema", found, expected);
     let texts = others.iter().map(|other| other.text.len());
     let bytes = text.len() + texts.sum::<usize>();
@@ -84,8 +102,15 @@ pub(crate) fn compile_schema(text: &str, others: &[Referenced]) -> Result<Schema
         ));
     }
     let mut options = json_schema::options();
-    if dialect.is_none_or(|dialect| dialect.ends_with("json-schema.org/schema#")) {
+    let dialect = dialect.filter(|dialect| !dialect.ends_with("json-schema.org/schema#"));
+    if dialect.is_none() {
         options = options.with_draft(Draft::Draft4);
+    }
+    if formats == Formats::Extended {
+        options = with_formats(
+            options,
+            dialect.is_none_or(|dialect| dialect.contains("draft-04")),
+        );
     }
     if !others.is_empty() {
         let others = others.iter();

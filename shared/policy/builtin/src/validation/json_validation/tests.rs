@@ -122,6 +122,51 @@ fn a_schema_without_dialect_is_draft_4() {
 }
 
 #[test]
+fn formats_accept_and_reject() {
+    let hex = |length| "a".repeat(length);
+    let mut wrong = Vec::new();
+    for (format, good, bad) in [
+        (
+            "date-time",
+            "2024-01-01T10:00:00+0100",
+            "2024-02-30T10:00:00+0100",
+        ),
+        ("date-time", "2024-01-01T10:00:00.5-01", "2024-01-01"),
+        ("date-time", "2024-01-01T10:00:00Z", "2024-01-01T10:00:00"),
+        (
+            "date-time",
+            "2024-01-01T10:00:00+01:00",
+            "2024-01-01T10:00:00+1é1",
+        ),
+        ("uri", "/a", "/a b"),
+        ("uri", "http://[::1]/é?a[]=1", "/a[1]"),
+        ("uuid", "123e4567-E89B-12d3-a456-426614174000", "x"),
+        ("mac", "00:1a:2B:3c:4d:5e", "00:1a:2B:3c:4d:5e:6f"),
+        ("base64", "YQ==", "Y==="),
+        ("json-pointer", "/a~1b", "a"),
+        ("md5", &*hex(32), &*hex(31)),
+        ("sha1", &*hex(40), &*hex(41)),
+        ("sha256", &*hex(64), &*"g".repeat(64)),
+        ("sha512", &*hex(128), ""),
+    ] {
+        let configuration = json!({"schema": json!({"format": format}).to_string()});
+        let passes = |text: &str| {
+            checked(&configuration, Phase::Request, &json!(text).to_string()).is_none()
+        };
+        if !passes(good) || passes(bad) {
+            wrong.push(format!("{format}: {good} or {bad}"));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn a_uri_needs_a_scheme_after_draft_4() {
+    let schema = r#"{"$schema": "http://json-schema.org/draft-07/schema#", "format": "uri"}"#;
+    assert!(checked(&json!({"schema": schema}), Phase::Request, r#""/a""#).is_some());
+}
+
+#[test]
 fn values_stay_out_of_the_cause() {
     let configuration = json!({"schema": "{\"type\": \"object\"}"});
     let failure = checked(&configuration, Phase::Request, "\"secret\"").unwrap();
