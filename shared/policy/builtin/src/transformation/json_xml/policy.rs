@@ -3,16 +3,18 @@
 use std::sync::Arc;
 
 use http::{HeaderValue, StatusCode};
-use tidegate_json::{LazyDocument, View};
+use tidegate_json::{Document, LazyDocument, View};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, CostEstimate,
     Declaration, Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
 };
 
-use super::{config::JsonXmlConfig, write};
+use super::{config::JsonXmlConfig, long_integers, write};
 use crate::support::{
     failures::offload_failure,
     half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half},
+    xml_name::is_name,
+    xml_text::decode,
 };
 
 /// Error key for a body that is not a JSON object or cannot be represented as XML.
@@ -36,7 +38,7 @@ impl PolicyKind for JsonXml {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let root = config.root_element.unwrap_or_else(|| "root".to_owned());
-        if !write::is_name(&root) {
+        if !is_name(&root) {
             let expected = "the name of an element";
             return Err(ConfigError::new(
                 "rootElement",
@@ -64,10 +66,12 @@ impl EitherHalf for JsonXmlStep {
         let Some(body) = half.json_body(exchange) else {
             return Progress::CONTINUE;
         };
+        let content_type = half.content_type(exchange).map(str::to_owned);
         Progress::waiting(async move {
             let effort = CostEstimate::for_bytes(body.text().len());
-            let converting =
-                services.run_or_offload(effort, &self.root, move |root| converted(&body, root));
+            let converting = services.run_or_offload(effort, &self.root, move |root| {
+                converted(&decoded(body, content_type.as_deref())?, root)
+            });
             let media_type = HeaderValue::from_static("application/xml;charset=UTF-8");
             match converting.await {
                 Ok(xml) => xml
@@ -79,11 +83,25 @@ impl EitherHalf for JsonXmlStep {
     }
 }
 
+/// Reads a body that is not UTF-8 in the charset of its content type.
+fn decoded(body: LazyDocument, content_type: Option<&str>) -> Result<LazyDocument, String> {
+    if body.parsed().is_ok() {
+        return Ok(body);
+    }
+    let text = decode(body.text(), content_type)?.into_owned();
+    Ok(LazyDocument::new(text.into()))
+}
+
 fn converted(body: &LazyDocument, root: &str) -> Result<String, String> {
     let object = body.parsed().map_err(ToString::to_string)?.root();
     if object.view() != View::Object {
         return Err("the body is not a JSON object".to_owned());
     }
+    let exact = long_integers::may_occur_in(object)
+        .then(|| Document::parse(&long_integers::quoted(body.text())))
+        .transpose()
+        .map_err(|error| error.to_string())?;
+    let object = exact.as_ref().map_or(object, Document::root);
     // An element has its name twice.
     let mut xml = String::with_capacity(2 * body.text().len());
     write::element(root, object, &mut xml)?;
@@ -98,7 +116,7 @@ fn failure(half: MessageSide, cause: String) -> Outcome {
     Outcome::fail(
         Failure::new(status)
             .with_key(FAILURE_KEY)
-            .with_message("Unable to transform invalid JSON to XML")
+            .with_message("Unable to transform invalid JSON payload to XML")
             .with_cause(cause),
     )
 }

@@ -73,6 +73,31 @@ fn fields_become_elements() {
 }
 
 #[test]
+fn long_integers_keep_their_digits() {
+    let long = "-123456789012345678901234";
+    let mut exchange = of(&format!(r#"{{"a": ["\"{long}\\", {long}, 1.5, true]}}"#));
+    assert!(run(NAME, &json!({}), Phase::Request, &mut exchange).is_continue());
+    let expected = format!(r"<root><a>&quot;{long}\</a><a>{long}</a><a>1.5</a><a>true</a></root>");
+    assert_eq!(exchange.request.content.bytes().unwrap(), &expected);
+}
+
+#[test]
+fn a_body_that_is_not_utf_8_is_read_in_its_charset() {
+    let mut exchange = exchange();
+    exchange
+        .request
+        .content
+        .set(Bytes::from_static(b"{\"a\": \"\xe9\"}"));
+    let content_type = "application/json; charset=ISO-8859-1".parse().unwrap();
+    exchange.request.headers.insert(CONTENT_TYPE, content_type);
+    assert!(run(NAME, &json!({}), Phase::Request, &mut exchange).is_continue());
+    assert_eq!(
+        exchange.request.content.bytes().unwrap(),
+        "<root><a>é</a></root>"
+    );
+}
+
+#[test]
 fn round_trips_through_xml_json() {
     let body = json!({"root": {"a": ["x", "y"], "b": {"c": 1}, "d": ""}});
     let xml = written(&body["root"]);

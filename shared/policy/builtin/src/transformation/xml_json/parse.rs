@@ -27,7 +27,7 @@ impl Element {
     /// Finishes a run of text, trimming surrounding whitespace.
     fn end_text(&mut self) {
         let text = std::mem::take(&mut self.text);
-        let text = text.trim();
+        let text = text.trim_matches(is_padding);
         if !text.is_empty() {
             accumulate(&mut self.fields, CONTENT, typed(text));
         }
@@ -77,7 +77,10 @@ pub(super) fn parse(text: &str) -> Result<Value, String> {
                 let text = match (char, resolve_predefined_entity(&reference)) {
                     (Some(char), _) => Cow::Owned(char.to_string()),
                     (None, Some(text)) => Cow::Borrowed(text),
-                    (None, None) => return Err("undefined entity".to_owned()),
+                    (None, None) if is_undefined_entity(&reference) => {
+                        Cow::Owned(format!("&{};", &*reference))
+                    }
+                    (None, None) => return Err("a malformed entity".to_owned()),
                 };
                 append(&mut open, &text)?;
             }
@@ -112,7 +115,10 @@ fn begin(
     }
     let mut fields = Map::new();
     for attribute in start.attributes() {
-        let attribute = attribute.map_err(|error| error.to_string())?;
+        let mut attribute = attribute.map_err(|error| error.to_string())?;
+        if attribute.value.contains('&') {
+            attribute.value = Cow::Owned(escape_undefined_entities(&attribute.value));
+        }
         let value = attribute
             .normalized_value(XmlVersion::Implicit1_0)
             .map_err(|error| error.to_string())?;
@@ -145,6 +151,31 @@ fn append(open: &mut [Element], text: &str) -> Result<(), String> {
         None if text.trim().trim_start_matches('\u{feff}').is_empty() => Ok(()),
         None => Err("text outside of the root element".to_owned()),
     }
+}
+
+/// Whether a character is dropped at the ends of a text. No-break spaces are content.
+fn is_padding(char: char) -> bool {
+    char.is_whitespace() && !matches!(char, '\u{a0}' | '\u{2007}' | '\u{202f}')
+}
+
+/// Whether a name is one such as HTML's `nbsp`, whose reference stays in the text as it is written.
+fn is_undefined_entity(name: &str) -> bool {
+    !name.is_empty()
+        && name.chars().all(char::is_alphanumeric)
+        && resolve_predefined_entity(name).is_none()
+}
+
+fn escape_undefined_entities(value: &str) -> String {
+    let mut parts = value.split('&');
+    let mut escaped = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let is_undefined = part
+            .split_once(';')
+            .is_some_and(|(name, _)| is_undefined_entity(name));
+        escaped.push_str(if is_undefined { "&amp;" } else { "&" });
+        escaped.push_str(part);
+    }
+    escaped
 }
 
 /// Adds a field; a repeated one becomes a list.
@@ -183,7 +214,7 @@ fn typed(text: &str) -> Value {
             .bytes()
             .all(|byte| byte.is_ascii_digit() || b"+-.eE".contains(&byte));
         let number = text.parse::<f64>().ok().filter(|_| is_numeric);
-        number.and_then(Number::from_f64)
+        number.and_then(shortest)
     } else {
         let number = text.parse::<i64>().ok();
         number
@@ -191,4 +222,18 @@ fn typed(text: &str) -> Value {
             .map(Number::from)
     };
     number.map_or_else(|| Value::from(text), Value::Number)
+}
+
+/// Drops a fraction of zero, unless the number is too large to be an exact integer.
+fn shortest(number: f64) -> Option<Number> {
+    const EXACT_MAX: f64 = 9_007_199_254_740_992.0;
+    if number.fract() != 0.0 || number.abs() >= EXACT_MAX {
+        return Number::from_f64(number);
+    }
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "range and fraction were checked"
+    )]
+    let whole = number as i64;
+    Some(whole.into())
 }

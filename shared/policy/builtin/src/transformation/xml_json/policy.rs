@@ -62,6 +62,7 @@ impl EitherHalf for XmlJsonStep {
             let media_type = HeaderValue::from_static("application/json");
             match converting.await {
                 Ok(json) => json
+                    .or_else(|cause| replace_error_page(half, exchange, cause))
                     .and_then(|json| half.convert_body(exchange, json, media_type))
                     .map_or_else(|cause| failure(half, cause), |()| Outcome::Continue),
                 Err(error) => offload_failure(error),
@@ -73,6 +74,23 @@ impl EitherHalf for XmlJsonStep {
 fn converted(body: &[u8], content_type: Option<&str>) -> Result<String, String> {
     let text = decode(body, content_type)?;
     parse::parse(&text).map(|json| json.to_string())
+}
+
+/// Returns an empty object for a redirect or an error that is not XML, so that the client still gets its status.
+fn replace_error_page(
+    half: MessageSide,
+    exchange: &mut Exchange,
+    cause: String,
+) -> Result<String, String> {
+    if half == MessageSide::Request
+        || exchange.message.is_some()
+        || exchange.response.status.is_success()
+    {
+        return Err(cause);
+    }
+    let error = format!("{FAILURE_KEY}: {cause}");
+    exchange.reporting_mut().tolerated_errors.push(error);
+    Ok("{}".to_owned())
 }
 
 fn failure(half: MessageSide, cause: String) -> Outcome {

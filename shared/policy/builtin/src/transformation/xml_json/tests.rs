@@ -31,6 +31,10 @@ fn readme_example_runs() {
 fn elements_attributes_and_text_become_fields() {
     for (xml, expected) in [
         ("<a/>", json!({"a": ""})),
+        (
+            "<a b='&copy;&lt;&#65;'>x&nbsp;y</a>",
+            json!({"a": {"b": "&copy;<A", "content": "x&nbsp;y"}}),
+        ),
         ("<a> x </a>", json!({"a": "x"})),
         ("<a b='1'>x</a>", json!({"a": {"b": 1, "content": "x"}})),
         ("<a b='1'/>", json!({"a": {"b": 1}})),
@@ -69,7 +73,10 @@ fn infers_scalar_types() {
         ("null", Value::Null),
         ("-12", json!(-12)),
         ("1.5", json!(1.5)),
-        ("1e3", json!(1000.0)),
+        ("1e3", json!(1000)),
+        ("10.00", json!(10)),
+        ("1e30", json!(1e30)),
+        (" 1\u{a0}", json!("1\u{a0}")),
         ("007", json!("007")),
         ("-", json!("-")),
         ("1-2.3", json!("1-2.3")),
@@ -99,6 +106,25 @@ fn the_charset_of_the_content_type_counts() {
 }
 
 #[test]
+fn an_error_that_is_not_xml_keeps_its_status() {
+    for (body, expected, errors) in [
+        ("Not found", "{}", 1),
+        ("<html><hr></html>", "{}", 1),
+        ("<e>1</e>", r#"{"e":1}"#, 0),
+    ] {
+        let mut exchange = exchange();
+        exchange.response.status = http::StatusCode::NOT_FOUND;
+        exchange
+            .response
+            .content
+            .set(Bytes::from_static(body.as_bytes()));
+        assert!(run(NAME, &json!({}), Phase::Response, &mut exchange).is_continue());
+        assert_eq!(exchange.response.content.bytes().unwrap(), expected);
+        assert_eq!(exchange.reporting_mut().tolerated_errors.len(), errors);
+    }
+}
+
+#[test]
 fn an_empty_body_stays_empty() {
     let mut exchange = exchange();
     exchange.request.content.set(Bytes::new());
@@ -120,11 +146,11 @@ fn rejects_invalid_xml_and_doctype() {
         "</a>",
         "<a/><b/>",
         "<a/>x",
-        "<a>&x;</a>",
+        "<a>&x y;</a>",
         "<a b=1/>",
         "<a b='1' b='2'/>",
         "<a>&#0;</a>",
-        "<a b='&x;'/>",
+        "<a b='&x'/>",
         "<!-- -- --><a/>",
         &deep,
         bomb,
