@@ -1,4 +1,4 @@
-//! An edge of the first release in a cluster that uses rollouts.
+//! Edges of earlier releases in a cluster that uses rollouts and new settings.
 
 use super::fixture::{Fleet, shop};
 
@@ -31,4 +31,45 @@ fn a_released_edge_changes_only_when_a_rollout_completes() -> anyhow::Result<()>
             .all(|(status, _)| *status == 200)
     );
     Ok(())
+}
+
+#[test]
+#[ignore = "builds the latest release; run by make chaos"]
+fn a_released_edge_rejects_a_new_setting_but_stops_the_api() -> anyhow::Result<()> {
+    let program = tidegate_testkit::released::latest_programs()?.join("tidegate-edge");
+    let mut fleet = Fleet::start("1")?;
+    fleet.join("current", &[])?;
+    let bundle = fleet.bundle("released", &[])?;
+    let edge = fleet
+        .system
+        .add_edge_of(&program, "released", &bundle, &[])?;
+    fleet.add("released", edge)?;
+
+    let service = fleet.system.upstream()?;
+    let step = format!(
+        "{{policy: external-auth, configuration: {{target: 'http://{service}', http: {{allowedStatuses: [202]}}}}}}, "
+    );
+    let file = fleet.system.write("shop.yaml", &shop(&step, 200, "new"))?;
+    let output = fleet
+        .system
+        .run(&["apply", "-f", &file, "--deploy", "--wait"])?;
+    let printed = format!("{}{}", output.stdout, output.stderr);
+    assert!(
+        printed.contains("needs an edge of release 0.3.0"),
+        "{printed}"
+    );
+    assert_eq!(fleet.until_changed(1)?, ["current"]);
+    let organization = format!(
+        "apiVersion: tidegate/v1\nkind: Organization\nmetadata: {{name: DEFAULT}}\nspec: {{flows: [{{request: [{step}]}}]}}\n"
+    );
+    let error = fleet
+        .system
+        .deploy("organization.yaml", &organization)
+        .unwrap_err();
+    assert!(
+        format!("{error:#}").contains("upgrade the edge released"),
+        "{error:#}"
+    );
+    fleet.system.ok(&["stop", "Shop"])?;
+    fleet.until_changed(2).map(drop)
 }

@@ -105,6 +105,15 @@ pub const NOTIFIERS_PER_API: u32 = 7;
 /// Level from which a document can change and keep its actor, as it does when it follows a rename.
 pub const KEPT_ACTORS: u32 = 7;
 
+/// Level from which the status of a certificate has requests to renew it, fallback hosts, and the APIs that get its challenges.
+pub const CERTIFICATE_CONTROL: u32 = 7;
+
+/// Level from which edges use a session key that no backup reveals, and the portal's port seals its session cookies.
+pub const SESSION_KEYS: u32 = 7;
+
+/// Level from which a deployed object can be marked so that older edges reject it. Older nodes cannot read that mark.
+pub const EDGE_REQUIREMENTS: u32 = 7;
+
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {

@@ -56,6 +56,8 @@ pub struct EdgeDirectory {
     peers: Arc<Peers>,
     /// Concurrent callers wait for the same request to the peers.
     remote_cache: tokio::sync::Mutex<Option<CachedRemoteEdges>>,
+    /// The newest content of that cache, for callers that cannot wait.
+    last_remote: Mutex<Option<Arc<RemoteEdges>>>,
     node_id: u64,
     /// Whether an edge has connected or disconnected since the file was written.
     is_unsaved: AtomicBool,
@@ -70,6 +72,7 @@ impl EdgeDirectory {
             changed: watch::Sender::new(0),
             peers,
             remote_cache: tokio::sync::Mutex::default(),
+            last_remote: Mutex::default(),
             node_id,
         });
         tasks.spawn("edges forget", prune(Arc::clone(&directory)));
@@ -116,6 +119,15 @@ impl EdgeDirectory {
         self.registry.lock().filter_map(&remote.edges, select)
     }
 
+    /// Like [`Self::filter_map`], with the edges of other nodes as they last listed them.
+    pub fn filter_map_known<T>(&self, select: impl Fn(&PeerEdge) -> Option<T>) -> Vec<T> {
+        let remote = self.last_remote.lock().clone();
+        match remote {
+            Some(remote) => self.registry.lock().filter_map(&remote.edges, select),
+            None => self.local().iter().filter_map(select).collect(),
+        }
+    }
+
     /// Returns the views that connected edges follow; `None` if a node is unreachable.
     pub(crate) async fn views_in_use(&self) -> Option<BTreeSet<String>> {
         self.of_connected(|edge| &edge.view_id).await
@@ -143,6 +155,7 @@ impl EdgeDirectory {
             return Arc::clone(&remote_cache.remote);
         }
         let remote = Arc::new(peers::list_edges(&self.peers).await);
+        *self.last_remote.lock() = Some(Arc::clone(&remote));
         // With very many edges the request is slow. Caching for as long as it took limits peers to
         // spending half their time on it.
         let expires = Instant::now() + started.elapsed().max(PEER_CACHE_TTL_MIN);

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use tidegate_consensus::{Consensus, ProposeError};
-use tidegate_model::{ApiObject, ObjectKind};
+use tidegate_model::{ApiObject, ObjectKind, edge_requirement};
 use tidegate_state::{
     DeploymentRecord, EnvironmentId, Precondition, ReadError, ResourceKind, StateReader, Txn,
     level, op::PutFallback, query,
@@ -131,18 +131,27 @@ fn of_api(
         ObjectKind::Api.as_str(),
         &deployment.api_id,
     )?;
-    let live = live.map(|live| parse_object::<ApiObject<Value>>(state, &live.value.object_hash));
+    let live = live.map(|live| parse_object::<Value>(state, &live.value.object_hash));
     let live = live.transpose()?;
-    let live_plans = live.iter().flat_map(|live| live.definition.get("plans"));
+    let live_plans = live.iter().flat_map(|live| live["definition"].get("plans"));
     let live_plans = live_plans.filter_map(Value::as_array).flatten();
     let live_ids: Vec<_> = live_plans.map(|plan| plan.get("id")).collect();
+    let stored: Value = parse_object(state, &deployment.object_hash)?;
+    // A deployment of a stopped API has no mark of its own.
+    let needs_new_edge = edge_requirement::is_marked(&stored)
+        || (stored["started"] == false && live.as_ref().is_some_and(edge_requirement::is_marked));
     let mut object = ApiObject::<Value> {
         // Edges use a fallback only while the live version is started.
         started: true,
-        ..parse_object(state, &deployment.object_hash)?
+        ..serde_json::from_value(stored)?
     };
     if let Some(Value::Array(plans)) = object.definition.get_mut("plans") {
         plans.retain(|plan| live_ids.contains(&plan.get("id")));
+    }
+    if needs_new_edge {
+        let mut object = serde_json::to_value(&object)?;
+        edge_requirement::mark(&mut object);
+        return Ok(serde_json::to_vec(&object)?.into());
     }
     Ok(serde_json::to_vec(&object)?.into())
 }
@@ -161,6 +170,7 @@ fn parse_object<T: DeserializeOwned>(
 fn deployment_number(state: &dyn StateReader, hash: &[u8]) -> Result<u64, FallbackError> {
     #[derive(Deserialize)]
     struct Deployed {
+        #[serde(deserialize_with = "edge_requirement::deployment_number")]
         deployment_number: u64,
     }
     Ok(parse_object::<Deployed>(state, hash)?.deployment_number)

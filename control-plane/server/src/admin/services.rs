@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use tidegate_control_admin_apis::{
-    api_files::ApiFiles, apis::ApiService, assets::AssetService, environments::EnvironmentService,
-    policy_catalogue::CatalogService, rollouts::RolloutService,
+    api_files::ApiFiles, apis::ApiService, assets::AssetService, deployments::EdgeRequirements,
+    environments::EnvironmentService, policy_catalogue::CatalogService, rollouts::RolloutService,
 };
 use tidegate_control_admin_apply::service::FileService;
 use tidegate_control_admin_automation::AutomationService;
+use tidegate_control_admin_certificates::{self as certificates, CertificateService};
 use tidegate_control_admin_cluster::{
     cluster::{ClusterService, Rotation},
     debug::DebugService,
@@ -50,8 +51,10 @@ use tidegate_proto::{
         asset_service_server::AssetServiceServer, audit_service_server::AuditServiceServer,
         automation_service_server::AutomationServiceServer,
         broadcast_service_server::BroadcastServiceServer,
-        catalog_service_server::CatalogServiceServer, cluster_service_server::ClusterServiceServer,
-        debug_service_server::DebugServiceServer, edge_service_server::EdgeServiceServer,
+        catalog_service_server::CatalogServiceServer,
+        certificate_service_server::CertificateServiceServer,
+        cluster_service_server::ClusterServiceServer, debug_service_server::DebugServiceServer,
+        edge_service_server::EdgeServiceServer,
         environment_service_server::EnvironmentServiceServer,
         login_service_server::LoginServiceServer, media_service_server::MediaServiceServer,
         member_service_server::MemberServiceServer, notifier_service_server::NotifierServiceServer,
@@ -82,14 +85,21 @@ const ANONYMOUS_REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// streams run as tasks of `calls`, and the work of the leader and scoring as those of `tasks`.
 pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let scorer = Scorer::default();
-    let rules = write_rules(&scorer, parts.audit);
+    let edges = EdgeRequirements(Some(Arc::clone(&parts.edges)));
+    let rules = write_rules(&scorer, parts.audit, edges);
     let store = Store::new(
         parts.consensus.clone(),
         rules,
         parts.audit,
         parts.tracer.clone(),
     );
-    leader_tasks::spawn(&store, &parts, tasks);
+    let orders = Arc::new(certificates::Context {
+        store: store.clone(),
+        edges: Arc::clone(&parts.edges),
+        keys: parts.property_keys.clone(),
+        networks: parts.notifications.networks.clone(),
+    });
+    leader_tasks::spawn(&store, &parts, Arc::clone(&orders), tasks);
     let analytics = AnalyticsService::new(
         store.clone(),
         parts.analytics.clone(),
@@ -111,6 +121,7 @@ pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes 
             store.clone(),
             calls.clone(),
         )))
+        .add_service(CertificateServiceServer::new(CertificateService(orders)))
         .add_service(ReviewServiceServer::new(ReviewService(store.clone())))
         .add_service(AuditServiceServer::new(AuditService(store.clone())))
         .add_service(

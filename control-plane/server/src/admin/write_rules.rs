@@ -3,10 +3,11 @@
 use tidegate_control_admin_apis::{
     apis::{messaging::ConsumerGroupScope, routing_level::RoutingLevel},
     assets::ExpandedApis,
+    deployments::EdgeRequirements,
     isolation::{Owners, TeamIsolation, UsedIds},
     rollouts::{RolloutEnds, RolloutNotices},
 };
-use tidegate_control_admin_certificates::{HostClaims, PublishCertificates};
+use tidegate_control_admin_certificates::{HostClaims, PublishCertificates, TagCoverage};
 use tidegate_control_admin_core::{
     WriteRule,
     audit_settings::AuditSettings,
@@ -27,7 +28,11 @@ use tidegate_control_score::Scorer;
 use super::kinds::KINDS;
 
 /// Returns the rules in their order. Each sees the operations that the earlier ones have added.
-pub(super) fn write_rules(scorer: &Scorer, audit: AuditSettings) -> WriteRules {
+pub(super) fn write_rules(
+    scorer: &Scorer,
+    audit: AuditSettings,
+    edges: EdgeRequirements,
+) -> WriteRules {
     let rules: Vec<Box<dyn WriteRule>> = vec![
         // What the caller asks for.
         Box::new(Authorization),
@@ -43,10 +48,12 @@ pub(super) fn write_rules(scorer: &Scorer, audit: AuditSettings) -> WriteRules {
         Box::new(PublishCertificates),
         // The gates of deployments.
         Box::new(RoutingLevel),
+        Box::new(edges),
         Box::new(ExpandedApis),
         Box::new(RequiredReviews),
         Box::new(MinimumScore(scorer.clone())),
         Box::new(RolloutNotices),
+        Box::new(TagCoverage),
         // The records of all of it.
         Box::new(UsedIds),
         Box::new(AuditRecords(audit)),

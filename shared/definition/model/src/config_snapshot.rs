@@ -108,6 +108,7 @@ pub struct ApiObject<Definition = DefinitionText> {
     /// False for an API that is deployed but stopped.
     pub started: bool,
     /// Number of the deployment.
+    #[serde(deserialize_with = "crate::edge_requirement::deployment_number")]
     pub deployment_number: u64,
     /// When it was deployed, Unix milliseconds.
     pub deployed_ms: u64,
@@ -138,6 +139,7 @@ pub struct SharedPolicyGroupObject {
     /// Its canonical document.
     pub definition: Value,
     /// Number of the deployment.
+    #[serde(deserialize_with = "crate::edge_requirement::deployment_number")]
     pub deployment_number: u64,
 }
 
@@ -171,6 +173,7 @@ pub struct OrganizationObject {
     /// Its canonical document.
     pub definition: Value,
     /// Number of the deployment.
+    #[serde(deserialize_with = "crate::edge_requirement::deployment_number")]
     pub deployment_number: u64,
 }
 
@@ -277,6 +280,8 @@ pub struct SharedObjects {
     pub organization: Option<Arc<OrganizationObject>>,
     /// Key under which encrypted properties are sealed; empty if there is none.
     pub property_key: Secret<Vec<u8>>,
+    /// The session key that the view's manifest asks for; 0 is that of 0.2.0.
+    pub session_key_version: u32,
     /// The secrets of the APIs that refer to any, by API ID. The edge adds them; no view has them.
     pub secrets: BTreeMap<String, Arc<ApiSecrets>>,
     /// APIs that are left out of the configuration for lack of a secret. HTTP clients get 503 for them.

@@ -20,6 +20,7 @@ mod definition_text;
 pub mod deployed_part;
 pub mod deployment;
 pub mod document;
+pub mod edge_requirement;
 mod error_kind;
 mod id;
 pub mod kind;

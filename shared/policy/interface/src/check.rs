@@ -16,8 +16,10 @@ use crate::{
 pub enum Check<C> {
     /// Returns the field that asks for an unsupported feature. Edges also reject such a step.
     Support(fn(&C) -> Option<ConfigError>),
-    /// Judges the step where it runs. Edges do not call it, so a new rule stops no deployed API.
+    /// Judges the step where it runs. Edges read only its `protection`, so a new rule stops no deployed API.
     Placement(fn(&C, &Placement<'_>, &mut StepReport)),
+    /// Returns whether the step has a setting that edges of 0.2.0 would ignore or misread. They then reject its deployment.
+    NewSetting(fn(&C) -> bool),
 }
 
 /// Where a step runs. A step of a shared policy group runs in the flow that names the group.

@@ -69,6 +69,8 @@ pub trait PolicyKind: Send + Sync + 'static {
     const DECLARATION: Declaration;
     /// Its own checks.
     const CHECKS: &'static [Check<Self::Config>];
+    /// Whether its steps fail on an edge without `--geoip-database`.
+    const NEEDS_GEOIP_DATABASE: bool = false;
     /// Configuration; its doc comments become the descriptions of the schema.
     type Config: DeserializeOwned + JsonSchema + 'static;
 
@@ -222,6 +224,9 @@ pub trait RegisteredPolicy: Send + Sync {
     /// Its properties.
     fn declaration(&self) -> Declaration;
 
+    /// Whether its steps fail on an edge without `--geoip-database`.
+    fn needs_geoip_database(&self) -> bool;
+
     /// The folder of its crate that it is in, such as `transformation`.
     fn category(&self) -> &'static str;
 
@@ -238,6 +243,9 @@ pub trait RegisteredPolicy: Send + Sync {
     /// configurations are left to [`RegisteredPolicy::compile`].
     fn undeployable(&self, config: &Value) -> Option<ConfigError>;
 
+    /// Runs its [`Check::NewSetting`].
+    fn has_new_setting(&self, config: &Value) -> bool;
+
     /// Runs its checks of a placement. They find nothing in an invalid configuration.
     fn check(&self, config: &Value, placement: &Placement<'_>) -> StepReport;
 }
@@ -249,6 +257,10 @@ impl<P: PolicyKind> RegisteredPolicy for P {
 
     fn declaration(&self) -> Declaration {
         P::DECLARATION
+    }
+
+    fn needs_geoip_database(&self) -> bool {
+        P::NEEDS_GEOIP_DATABASE
     }
 
     fn category(&self) -> &'static str {
@@ -269,7 +281,13 @@ impl<P: PolicyKind> RegisteredPolicy for P {
     fn undeployable(&self, config: &Value) -> Option<ConfigError> {
         P::CHECKS.iter().find_map(|check| match check {
             Check::Support(check) => check(&parse(config).ok()?),
-            Check::Placement(_) => None,
+            Check::Placement(_) | Check::NewSetting(_) => None,
+        })
+    }
+
+    fn has_new_setting(&self, config: &Value) -> bool {
+        P::CHECKS.iter().any(|check| {
+            matches!(check, Check::NewSetting(check) if parse(config).is_ok_and(|config| check(&config)))
         })
     }
 

@@ -1,5 +1,6 @@
 //! What the deployments of APIs and of assets share: their history, their strategy and their rejections.
 
+mod edge_requirements;
 mod history;
 mod object;
 mod render;
@@ -9,6 +10,7 @@ mod subject;
 mod withdrawn;
 
 pub use self::{
+    edge_requirements::EdgeRequirements,
     history::historic_document,
     render::deployment,
     secret_rejections::refresh_secret_rejections,

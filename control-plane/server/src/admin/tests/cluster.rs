@@ -41,7 +41,7 @@ impl Cluster {
         };
         let mut cluster = Self {
             state: IndexedState::default(),
-            rules: write_rules(&Scorer::default(), audit),
+            rules: write_rules(&Scorer::default(), audit, Default::default()),
             index: 0,
         };
         let ops = vec![

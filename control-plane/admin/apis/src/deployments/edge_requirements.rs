@@ -1,0 +1,63 @@
+//! Keeps older edges from serving a deployment without its new settings.
+
+use std::sync::Arc;
+
+use serde_json::Value;
+use tidegate_control_admin_core::{
+    AdminError, PendingWrite, WriteRule, document_text::to_bytes, resource::check_level,
+};
+use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::{ErrorCode, edge_requirement, release::numbers};
+use tidegate_policies::policy_with_new_setting;
+use tidegate_state::{AssetKind, EnvironmentId, Op, level};
+
+/// The write rule that marks such objects. It must follow every rule that rewrites an object, which drops the mark.
+#[derive(Default)]
+pub struct EdgeRequirements(pub Option<Arc<EdgeDirectory>>);
+
+impl EdgeRequirements {
+    /// An older edge that rejects the organisation's flows, and has no earlier version, serves all APIs without them.
+    fn require_new_edges(&self, environment: &EnvironmentId, what: &str) -> Result<(), AdminError> {
+        let mut older = self.0.iter().flat_map(|edges| {
+            edges.filter_map_known(|edge| {
+                let is_older = numbers(&edge.version) < numbers("0.3.0");
+                (is_older && edge.connected && edge.environment == environment.as_str())
+                    .then(|| edge.edge_id.clone())
+            })
+        });
+        older.next().map_or(Ok(()), |edge| {
+            let message = format!("in the organisation's flows, {what} needs edges of release 0.3.0 or later: upgrade the edge {edge}");
+            Err(AdminError::precondition(ErrorCode::AssetNotDeployable, message))
+        })
+    }
+}
+
+impl WriteRule for EdgeRequirements {
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        for op in &mut write.prepared.ops {
+            let bytes = match op {
+                Op::Deploy(op) => &mut op.object,
+                Op::DeployAsset(op) => &mut op.object,
+                Op::SetApiState(op) if !op.object.is_empty() => &mut op.object,
+                _ => continue,
+            };
+            let mut object: Value = serde_json::from_slice(bytes)
+                .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
+            // Every edge must be able to read that an API is stopped.
+            if object["started"] != false
+                && let Some(policy) = policy_with_new_setting(&object["definition"])
+            {
+                let what = format!("this configuration of {policy}");
+                check_level(write.state, &what, level::EDGE_REQUIREMENTS)?;
+                edge_requirement::mark(&mut object);
+                *bytes = to_bytes(&object)?;
+                if let Op::DeployAsset(op) = op
+                    && op.kind() == AssetKind::Organization
+                {
+                    self.require_new_edges(&op.environment, &what)?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
