@@ -14,6 +14,7 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/automation.proto",
     "tidegate/admin/v1/broadcast.proto",
     "tidegate/admin/v1/catalog.proto",
+    "tidegate/admin/v1/certificate.proto",
     "tidegate/admin/v1/cluster.proto",
     "tidegate/admin/v1/debug.proto",
     "tidegate/admin/v1/edge.proto",

@@ -149,6 +149,11 @@ test("a certificate is uploaded, and shows why its order fails", async ({ page, 
   await button(page, "Save").click();
   await expect(page.getByText("cannot call the authority")).toBeVisible();
   await expectAccessible(page);
+  await button(page, "Renew").click();
+  await expect(page.getByText("Order started")).toBeVisible();
+  await button(page, "Revoke").click();
+  await page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
+  await expect(page.getByRole("dialog")).toContainText("has not been issued");
   await page.goto(system.url("certificates"));
   await expect(page.getByRole("row", { name: /shop\.test/ })).toContainText("Order fails");
   await expectAccessible(page);

@@ -31,7 +31,9 @@ pub(crate) use analytics::{
 };
 pub(crate) use apply::{ApplyArgs, DeleteArgs, DiffArgs, FilesArgs, LintArgs, ManagedArgs};
 pub(crate) use audit::{AuditCommand, AuditFilter};
-pub(crate) use certificates::{CertificateCommand, CertificateUpload};
+pub(crate) use certificates::{
+    CertificateCommand, CertificateOrder, CertificateUpload, RevocationReason,
+};
 pub(crate) use command::{Cli, Command, FormatArgument};
 pub(crate) use deploy::{DebugArgs, DeployArgs, RollbackArgs};
 pub(crate) use deployed::{ResourceRef, WaitArgs};

@@ -1,20 +1,31 @@
-//! The certificate resource kind, and `certificate upload|list`.
+//! The certificate resource kind, and `certificate upload|list|renew|revoke`.
 
-use std::path::Path;
+use std::time::Duration;
 
 use serde_json::{Value, json};
-use tidegate_model::{
-    certificate::{CERTIFICATE, PEM_BYTES_MAX},
-    text,
+use tidegate_model::certificate::CERTIFICATE;
+use tidegate_proto::admin::v1::{
+    self as proto, RenewCertificateRequest, RevokeCertificateRequest,
+    certificate_service_client::CertificateServiceClient,
 };
+use tokio::time::{Instant, sleep};
 
-use super::{kinds::Kind, plain_client::PlainClient, resources, sources};
+use super::{
+    certificate_files,
+    idempotency::idempotency_key,
+    kinds::{Kind, KindClient as _},
+    plain_client::PlainClient,
+    resources,
+};
 use crate::{
-    args::{CertificateCommand, CertificateUpload, Global},
+    args::{CertificateCommand, CertificateOrder, CertificateUpload, Global, RevocationReason},
+    connection,
     failure::Failure,
     output::{self, Column, column, wide},
     timestamp,
 };
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) const KIND: Kind = Kind {
     aliases: &["certificates"],
@@ -31,6 +42,7 @@ const COLUMNS: &[Column] = &[
     column("EXPIRES", "expiresAt"),
     column("RENEWS", "renewsAt"),
     column("LAST ERROR", "lastError"),
+    column("CHAIN PROBLEM", "chainProblem"),
     wide("TAGS", "tags"),
     wide("API", "api"),
     wide("ID", "id"),
@@ -48,6 +60,7 @@ const CLIENT: PlainClient = PlainClient {
         certificate["expiresAt"] = time("expiresMs");
         certificate["renewsAt"] = time("renewsMs");
         certificate["lastError"] = status["error"].clone();
+        certificate["chainProblem"] = status["chainProblem"].clone();
     },
 };
 
@@ -55,17 +68,20 @@ pub(super) async fn run(global: &Global, command: CertificateCommand) -> Result<
     match command {
         CertificateCommand::Upload(args) => upload(global, args).await,
         CertificateCommand::List => resources::get(global, &KIND, None).await,
+        CertificateCommand::Renew(order) => renew(global, order).await,
+        CertificateCommand::Revoke { order, reason } => revoke(global, order, reason).await,
     }
 }
 
 async fn upload(global: &Global, args: CertificateUpload) -> Result<(), Failure> {
+    let [chain, key] = certificate_files::read(&args)?;
     let list = |items: Vec<String>| json!(Some(items).filter(|items| !items.is_empty()));
     let fields = [
         ("hosts", list(args.host)),
         ("tags", list(args.tag)),
         ("api", json!(args.api)),
-        ("certificate", read_pem(&args.cert)?),
-        ("key", read_pem(&args.key)?),
+        ("certificate", chain.into()),
+        ("key", key.into()),
     ];
     let mut resource = CLIENT.get_or_new(global, args.name).await?;
     if resource["document"]
@@ -81,15 +97,81 @@ async fn upload(global: &Global, args: CertificateUpload) -> Result<(), Failure>
     CLIENT.store_fields(global, resource, &fields).await
 }
 
-fn read_pem(file: &Path) -> Result<Value, Failure> {
-    let content = sources::read_one(file, PEM_BYTES_MAX)?;
-    // Comments around the blocks may be in any code page.
-    let text = text::to_utf8(&content).map(|text| String::from_utf8_lossy(&text).into_owned());
-    let pem = text.ok().filter(|text| text.contains("-----BEGIN "));
-    pem.map(Value::from).ok_or_else(|| {
-        Failure::failed(format!(
-            "{} is not in PEM: it has no line with -----BEGIN",
-            file.display()
-        ))
-    })
+async fn renew(global: &Global, order: CertificateOrder) -> Result<(), Failure> {
+    let request = RenewCertificateRequest {
+        environment: global.environment.clone(),
+        certificate: order.name.clone(),
+        idempotency_key: idempotency_key(),
+    };
+    CertificateServiceClient::new(connection::connect(global).await?)
+        .renew_certificate(request)
+        .await?;
+    let outcome = match order.wait {
+        true => wait_for_order(global, &order.name)
+            .await
+            .map(|()| "renewed")?,
+        false => "ordered",
+    };
+    output::done(global.output, CERTIFICATE.name(), &order.name, outcome)
+}
+
+async fn revoke(
+    global: &Global,
+    order: CertificateOrder,
+    reason: Option<RevocationReason>,
+) -> Result<(), Failure> {
+    output::confirm(global, &format!("revoke certificate {:?}", order.name))?;
+    let reason = match reason {
+        None => proto::RevocationReason::Unspecified,
+        Some(RevocationReason::KeyCompromise) => proto::RevocationReason::KeyCompromise,
+        Some(RevocationReason::AffiliationChanged) => proto::RevocationReason::AffiliationChanged,
+        Some(RevocationReason::Superseded) => proto::RevocationReason::Superseded,
+        Some(RevocationReason::CessationOfOperation) => {
+            proto::RevocationReason::CessationOfOperation
+        }
+    };
+    let request = RevokeCertificateRequest {
+        environment: global.environment.clone(),
+        certificate: order.name.clone(),
+        reason: reason.into(),
+        idempotency_key: idempotency_key(),
+    };
+    CertificateServiceClient::new(connection::connect(global).await?)
+        .revoke_certificate(request)
+        .await?;
+    if order.wait {
+        wait_for_order(global, &order.name)
+            .await
+            .map_err(|failure| {
+                failure.map_message(|cause| format!("the certificate is revoked, but {cause}"))
+            })?;
+    } else {
+        output::note(
+            "edges serve the revoked certificate until its replacement is issued: tidegate certificate list",
+        );
+    }
+    output::done(global.output, CERTIFICATE.name(), &order.name, "revoked")
+}
+
+async fn wait_for_order(global: &Global, name: &str) -> Result<(), Failure> {
+    let started = Instant::now();
+    loop {
+        let found = CLIENT.get(global, name.to_owned()).await?;
+        if let Some(cause) = found["lastError"].as_str() {
+            return Err(Failure::failed(format!(
+                "the order has failed, and will be repeated: {cause}"
+            )));
+        } else if !matches!(
+            found["state"].as_str(),
+            Some("ordering" | "revoked" | "expired")
+        ) {
+            return Ok(());
+        } else if started.elapsed() > global.timeout {
+            return Err(Failure::failed(format!(
+                "the order is still open after {}: tidegate certificate list",
+                humantime::format_duration(global.timeout)
+            )));
+        }
+        sleep(POLL_INTERVAL).await;
+    }
 }

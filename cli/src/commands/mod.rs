@@ -8,6 +8,7 @@ mod apply;
 mod assets;
 mod audit;
 mod categories;
+mod certificate_files;
 mod certificates;
 mod cluster;
 pub(crate) mod completion;

@@ -24,6 +24,7 @@ pub(super) struct Authority {
     pub name_server: Server,
     pub zone: Zone,
     folder: PathBuf,
+    management: String,
     _pebble: Server,
 }
 
@@ -76,14 +77,7 @@ impl Authority {
             Ok(command)
         })?;
         let root = wait_for("the root", TEST_TIMEOUT, || {
-            output(Command::new("curl").args([
-                "-fsk",
-                "-m10",
-                "--noproxy",
-                "*",
-                &format!("https://{management}/roots/0"),
-            ]))
-            .map(Some)
+            get(&management, "roots/0").map(Some)
         })?;
         let settings = json!({
             "directory": format!("https://127.0.0.1:{}/dir", pebble.port()), "trustedCertificates": tls.cert.pem(),
@@ -96,8 +90,22 @@ impl Authority {
             name_server,
             zone,
             folder,
+            management,
             _pebble: pebble,
         })
+    }
+
+    /// Returns the `Status` of a certificate in DER, and the `Reason` of its revocation.
+    pub(super) fn status(&self, certificate: &[u8]) -> anyhow::Result<Value> {
+        let file = self.folder.join("leaf.der");
+        fs::write(&file, certificate)?;
+        let serial = output(
+            Command::new("openssl")
+                .args(["x509", "-inform", "DER", "-noout", "-serial", "-in"])
+                .arg(file),
+        )?;
+        let path = serial.trim().replace("serial=", "cert-status-by-serial/");
+        Ok(serde_json::from_str(&get(&self.management, &path)?)?)
     }
 
     /// Returns how often its log has `text`.
@@ -138,7 +146,17 @@ fn knot(port: u16, folder: &Path, edge: SocketAddr) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-fn output(command: &mut Command) -> anyhow::Result<String> {
+fn get(address: &str, path: &str) -> anyhow::Result<String> {
+    output(Command::new("curl").args([
+        "-fsk",
+        "-m10",
+        "--noproxy",
+        "*",
+        &format!("https://{address}/{path}"),
+    ]))
+}
+
+pub(super) fn output(command: &mut Command) -> anyhow::Result<String> {
     let output = command.output()?;
     ensure!(output.status.success(), "{command:?}: {output:?}");
     Ok(String::from_utf8(output.stdout)?)

@@ -1,6 +1,8 @@
 //! Certificates of the control plane, as TLS clients of real edges get them.
 
 mod authority;
+mod chains;
 mod client;
 mod ordered;
+mod teams;
 mod uploaded;

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tidegate_testkit::{
     System, TEST_TIMEOUT, Upstream,
     callback::{Callback, Reply},
-    eventually, http,
+    eventually, http, wait_for,
 };
 
 use super::{
@@ -15,6 +15,7 @@ use crate::{
     definitions::{TIDEGATE, keyless},
     edges::fixtures::{finding, join},
     monitoring::metrics_of_node,
+    rest::client::Rest,
 };
 
 #[test]
@@ -162,6 +163,85 @@ fn a_new_leader_continues_the_order() -> anyhow::Result<()> {
     assert_eq!(
         webhook.calls("/dns").pop().unwrap().body,
         call.body.replace(r#""add""#, r#""remove""#)
+    );
+    Ok(())
+}
+
+#[test]
+fn a_certificate_is_renewed_and_revoked_on_request() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample"])?;
+    let (authority, https) = (
+        Authority::start(system.edge(0)?)?,
+        system.address("edges", 0, "https")?,
+    );
+    let mut spec = json!({"hosts": ["shop.test"], "acme": authority.settings});
+    apply(&system, "Certificate", "shop", &spec)?;
+    let after = |old: &[u8]| {
+        wait_for("another certificate", TEST_TIMEOUT, || {
+            let served = Client::connect(https, "shop.test", &authority.root)?.certificate()?;
+            Ok((served != old).then_some(served))
+        })
+    };
+    let first = after(&[])?;
+    assert!(
+        system
+            .ok(&["certificate", "renew", "shop", "--wait"])?
+            .contains("renewed")
+    );
+    let second = after(&first)?;
+    assert_eq!(authority.status(&first)?["Status"], "Valid");
+
+    system.ok(&[
+        "certificate",
+        "revoke",
+        "shop",
+        "--reason=key-compromise",
+        "--wait",
+    ])?;
+    let (third, status) = (after(&second)?, authority.status(&second)?);
+    assert!(
+        status["Status"] == "Revoked" && status["Reason"] == 1,
+        "{status}"
+    );
+
+    // A repeated call does not revoke the replacement.
+    let rest = Rest::admin(&system)?;
+    for _ in 0..2 {
+        let response = rest.json(
+            "POST",
+            "/certificates/shop/_revoke",
+            &["Idempotency-Key: once"],
+            &json!({"reason": "SUPERSEDED"}),
+        )?;
+        assert_eq!(response.status, 204, "{response:?}");
+        assert_eq!(authority.status(&after(&third)?)?["Status"], "Valid");
+    }
+    assert_eq!(authority.status(&third)?["Reason"], 4);
+    let log = system.ok(&["audit", "list"])?;
+    assert_eq!(
+        ["RENEWAL_REQUESTED", "REVOCATION_REQUESTED", "REVOKED"]
+            .map(|verb| log.matches(&format!("CERTIFICATE_{verb}")).count()),
+        [1, 2, 2],
+        "{log}"
+    );
+
+    // Orders now fail, and use an account that has not ordered the certificate.
+    spec["acme"]["email"] = json!("other@shop.test");
+    spec["acme"]["profile"] = json!("unknown");
+    apply(&system, "Certificate", "shop", &spec)?;
+    for (command, expected) in [
+        ("renew", "the order has failed"),
+        ("revoke", "is revoked, but"),
+    ] {
+        let error = system.fails(&["certificate", command, "shop", "--wait"])?;
+        assert!(error.contains(expected), "{error}");
+    }
+    wait_for_state(&system, "shop", "revoked")?;
+    drop(authority);
+    assert!(
+        system
+            .fails(&["certificate", "revoke", "shop"])?
+            .contains("not confirmed")
     );
     Ok(())
 }

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Writes a self-signed certificate with its key to `NAME.pem`, and returns that path and the certificate.
-fn generate(system: &System, name: &str, days: i64) -> anyhow::Result<(String, String)> {
+pub(super) fn generate(system: &System, name: &str, days: i64) -> anyhow::Result<(String, String)> {
     let mut parameters =
         rcgen::CertificateParams::new(["localhost".to_owned(), "*.shop.test".to_owned()])?;
     parameters.not_after = OffsetDateTime::now_utc() + Duration::days(days);
@@ -30,7 +30,7 @@ fn generate(system: &System, name: &str, days: i64) -> anyhow::Result<(String, S
     ))
 }
 
-fn upload(system: &System, file: &str, options: &[&str]) -> anyhow::Result<String> {
+pub(super) fn upload(system: &System, file: &str, options: &[&str]) -> anyhow::Result<String> {
     system.ok(&[
         &[
             "certificate",

@@ -4,7 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http};
 
-use super::fixtures::{bundle, join};
+use super::fixtures::{bundle, finding, join};
 use crate::definitions::{TIDEGATE, keyless_with};
 
 fn text(text: &str) -> Vec<u8> {
@@ -96,5 +96,20 @@ fn an_edge_filters_by_its_database_and_follows_the_file() -> anyhow::Result<()> 
     fs::write(&file, database("DE"))?;
     eventually("the new database to apply", TEST_TIMEOUT, || {
         Ok(status("192.0.2.1")? == 403)
-    })
+    })?;
+
+    assert_eq!(finding(&system, "GEOIP_DATABASE_MISSING")?, None);
+    join(&system, "bare", &[])?;
+    let deployed = system.run(&["deploy", "Shop", "--wait"])?;
+    assert!(
+        deployed.code == 0 && deployed.stderr.contains("503 on edge bare;"),
+        "{}",
+        deployed.stderr
+    );
+    assert!(
+        finding(&system, "GEOIP_DATABASE_MISSING")?
+            .unwrap()
+            .contains("Shop")
+    );
+    Ok(())
 }

@@ -5,6 +5,7 @@ use std::{fmt, ops::Range, time::Duration};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use instant_acme::{
     CertificateIdentifier, Error, ExternalAccountKey, Identifier, NewAccount, NewOrder,
+    RevocationReason, RevocationRequest,
 };
 use rustls_pki_types::{CertificateDer, pem::PemObject as _};
 use tidegate_model::{Secret, certificate::Acme};
@@ -99,6 +100,27 @@ impl Account {
     /// Continues the order with this URL.
     pub async fn order(&self, url: &str, settings: &Acme) -> Result<Order, AcmeError> {
         Ok(Order::new(self.0.order(url.to_owned()).await?, settings))
+    }
+
+    /// Revokes a certificate in DER that this account has ordered. Succeeds if it is revoked already.
+    pub async fn revoke(
+        &self,
+        certificate: &[u8],
+        reason: Option<RevocationReason>,
+    ) -> Result<(), AcmeError> {
+        let certificate = &CertificateDer::from(certificate);
+        match self
+            .0
+            .revoke(&RevocationRequest {
+                certificate,
+                reason,
+            })
+            .await
+            .map_err(AcmeError::from)
+        {
+            Err(error) if error.is_problem("alreadyRevoked") => Ok(()),
+            result => result,
+        }
     }
 
     /// Returns the window of a chain; `None` if the authority suggests none.

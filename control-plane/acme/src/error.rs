@@ -58,7 +58,7 @@ impl AcmeError {
         self.is_problem("accountDoesNotExist") || self.is_problem("unauthorized")
     }
 
-    fn is_problem(&self, name: &str) -> bool {
+    pub(crate) fn is_problem(&self, name: &str) -> bool {
         matches!(self, Self::Problem(problem) if problem.r#type == Some(format!("urn:ietf:params:acme:error:{name}")))
     }
 }

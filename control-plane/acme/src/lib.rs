@@ -15,6 +15,8 @@ mod error;
 mod network;
 mod order;
 
+pub use instant_acme::RevocationReason;
+
 pub use self::{
     account::{Account, RenewalWindow, decode_key},
     dns::{RecordChange, change_record},

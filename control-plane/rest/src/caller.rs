@@ -13,6 +13,7 @@ use tidegate_proto::{
         audit_service_client::AuditServiceClient,
         automation_service_client::AutomationServiceClient,
         broadcast_service_client::BroadcastServiceClient,
+        certificate_service_client::CertificateServiceClient,
         environment_service_client::EnvironmentServiceClient,
         media_service_client::MediaServiceClient, member_service_client::MemberServiceClient,
         page_service_client::PageServiceClient, resource_service_client::ResourceServiceClient,
@@ -161,6 +162,10 @@ impl Caller {
 
     pub(crate) fn rollouts(&self) -> RolloutServiceClient<Client> {
         RolloutServiceClient::new(self.client.clone())
+    }
+
+    pub(crate) fn certificates(&self) -> CertificateServiceClient<Client> {
+        CertificateServiceClient::new(self.client.clone())
     }
 
     pub(crate) fn reviews(&self) -> ReviewServiceClient<Client> {

@@ -509,6 +509,7 @@ fn session(
         tags: config.identity.tags.clone(),
         addresses: endpoints.by_name(),
         trusts_all_clients: config.forwarding.trusted.is_none(),
+        lacks_geoip_database: config.geoip_database.is_none(),
     };
     let boot = edge::StartupState {
         info,

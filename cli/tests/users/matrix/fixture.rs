@@ -40,6 +40,12 @@ impl Fixture {
                 "Alert",
                 &format!("{{api: {name}-api, condition: {{type: NO_TRAFFIC}}}}"),
             ),
+            manifest(
+                "Certificate",
+                &format!(
+                    "{{api: {name}-api, hosts: [{name}.test], certificate: 'secret://file/a', key: 'secret://file/a'}}"
+                ),
+            ),
             manifest("Group", "{}"),
             manifest("Page", &page),
             named("Page", &of_portal, "{type: markdown, published: true}"),
@@ -111,6 +117,7 @@ pub(super) fn is_hidden(message: &str) -> bool {
         "page ",
         "notifier ",
         "alert ",
+        "certificate ",
         "there is no such API key",
     ]
     .iter()

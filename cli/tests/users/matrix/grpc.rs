@@ -141,7 +141,7 @@ fn value(operation: &str, field: &str, fixture: &Fixture) -> Option<Value> {
         ("Asset", "kind") => json!("ASSET_KIND_DICTIONARY"),
         ("Resource", "kind") => json!("user-group"),
         ("Alert", "alert") if method == "MuteAlert" => json!(fixture.name),
-        (_, "asset" | "notifier" | "resource" | "user") => json!(fixture.name),
+        (_, "asset" | "certificate" | "notifier" | "resource" | "user") => json!(fixture.name),
         (_, "name" | "id" | "key") if service != "Subscription" => {
             json!(format!("new-{}", fixture.name))
         }

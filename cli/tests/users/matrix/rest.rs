@@ -84,6 +84,7 @@ impl Interface for Rest {
             ("{subscriptionId}", &fixture.subscription),
             ("{apiKeyId}", &fixture.key),
             ("{memberId}", &fixture.name),
+            ("{certificateId}", &fixture.name),
             ("{rulesetId}", &fixture.name),
             ("{functionName}", &fixture.name),
             ("{categoryIdOrKey}", &fixture.name),

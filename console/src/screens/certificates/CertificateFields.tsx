@@ -1,4 +1,4 @@
-import { Group, NativeSelect, Switch } from "@mantine/core";
+import { Group, NativeSelect, Switch, Text } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useEditor } from "@/editor/context";
 import { getIn } from "@/editor/json";
@@ -67,6 +67,7 @@ function PairFields(): ReactNode {
         <Group>
           <UploadButton onText={(text) => set(["certificate"], text)}>Choose the chain</UploadButton>
           <UploadButton onText={(text) => set(["key"], text)}>Choose the key</UploadButton>
+          <Text size="sm">For a .pfx file, use the command tidegate certificate upload.</Text>
         </Group>
       )}
       <Settings path={[]} settings={PAIR} />

@@ -3,7 +3,7 @@ import { Alert } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useParams } from "react-router";
 import { useRead } from "@/client/calls";
-import { useRights } from "@/client/permissions";
+import { type Action, useRights } from "@/client/permissions";
 import { FormOrYaml } from "@/editor/FormOrYaml";
 import { parseObject } from "@/editor/json";
 import { POLL } from "@/screens/cluster/health";
@@ -11,14 +11,16 @@ import { Section } from "@/ui/Page";
 import { Details, Time } from "@/ui/values";
 import { ManifestPage } from "../admin/manifests/ManifestPage";
 import { CertificateFields } from "./CertificateFields";
+import { OrderActions } from "./OrderActions";
 import { State, statusOf } from "./status";
 
 export function Component(): ReactNode {
   const [{ id = "" }, rights] = [useParams(), useRights("environment")];
   const resource = useRead(ResourceService.method.getResource, { kind: "certificate", resource: id }, POLL).data;
   const status = resource && statusOf(resource);
+  const spec = resource && parseObject(resource.document);
   // Only the editors of an API can read its certificates.
-  const isOfApi = resource && parseObject(resource.document).api;
+  const denied = (action: Action) => (spec?.api ? undefined : rights.denied("SETTINGS", action));
   return (
     <ManifestPage
       kind="certificate"
@@ -26,7 +28,8 @@ export function Component(): ReactNode {
       resource={id}
       list={["Certificates", "certificates"]}
       deletion="Edges stop serving the certificate. It is not revoked."
-      denied={(action) => (isOfApi ? undefined : rights.denied("SETTINGS", action))}
+      denied={denied}
+      actions={Boolean(spec?.acme) && <OrderActions certificate={id} denied={denied("U")} />}
     >
       {status && (
         <Section title="Status">
@@ -37,6 +40,11 @@ export function Component(): ReactNode {
               [status.error ? "Next attempt" : "Renewal", <Time key="renews" ms={status.renewsMs} />],
             ]}
           />
+          {status.chainProblem && (
+            <Alert color="red" title="Clients may reject the chain">
+              {status.chainProblem}
+            </Alert>
+          )}
           {status.error && (
             <Alert color="red" title="The last order has failed">
               {status.error}

@@ -8,6 +8,8 @@ const STATES = {
   ordering: ["pending", "Ordering"],
   expiring: ["warning", "Expires soon"],
   failing: ["error", "Order fails"],
+  invalid: ["error", "Invalid chain"],
+  revoked: ["error", "Revoked"],
   expired: ["error", "Expired"],
 } satisfies Record<string, [Tone, string]>;
 
@@ -16,6 +18,7 @@ export interface CertificateStatus {
   expiresMs?: number;
   renewsMs?: number;
   error?: string;
+  chainProblem?: string;
 }
 
 export const statusOf = ({ status }: Resource): CertificateStatus => JSON.parse(status);

@@ -113,7 +113,7 @@ impl FileService {
         for (result, used) in response.results.iter_mut().zip(uses) {
             result
                 .notices
-                .extend(client_address::warning(&self.edges, used).await);
+                .extend(client_address::warnings(&self.edges, used).await);
         }
         if !dry_run {
             for id in apply::updated_applications(&response) {

@@ -2,33 +2,31 @@
 //!
 //! As with routes, a write that would affect something is rejected unless the caller may edit that too.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_apis::{claims::claims_of, isolation::RouteIndex};
-use tidegate_control_admin_core::{
-    AdminError, PendingWrite, WriteRule, lookup, paging, write::Notices,
-};
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, lookup, write::Notices};
 use tidegate_model::{
     ApiObject, ErrorCode, Kind, ListenerClaim, Notice, NoticeCode, Violation,
     access::{Action, Permission},
-    certificate::covers,
+    certificate::{CHALLENGE_PATH, Certificate},
     validate::{is_preferred_host, without_port},
 };
 use tidegate_state::{
-    ApiId, Collection as _, DocumentRecord, EnvironmentId, Op, ResourceKind, StateReader,
+    ApiId, Collection as _, EnvironmentId, Op, StateReader,
     derived::DerivedIndex as _,
-    key,
+    level,
     op::{DeleteApi, Deploy, PutDocument},
     query,
 };
 
 use crate::{
-    deployed::{deployed_object, parse_object},
-    progress::digest,
+    deployed::{deployed_object, has_certificates, owned_by, parse_object},
+    hosts::{gets_challenges, host_of, is_named_by, overlapping},
     rights::Owner,
-    stored::{CERTIFICATES, read_spec},
+    stored::{CERTIFICATES, Stored, read_spec},
 };
 
 /// The write rule that compares the hosts of certificates with each other, and with those of deployed APIs.
@@ -56,31 +54,101 @@ impl WriteRule for HostClaims {
     }
 }
 
-/// Returns the secondary key for one host of a certificate. The hosts that a wildcard matches share a prefix.
-pub(crate) fn host_key(host: &str, id: &Value) -> String {
-    let (label, domain) = host.split_once('.').unwrap_or((host, ""));
-    format!("{domain}/{label}/{}", digest(id))
-}
-
-/// Returns whether a listener names a host that a certificate for `name` serves.
-fn is_named_by(claim: &ListenerClaim, name: &str) -> bool {
-    claim
-        .host
-        .as_deref()
-        .is_some_and(|host| covers(name, without_port(host)))
-}
-
-/// Returns whether clients can reach a listener under a name that it does not list. Edges add a domain to Kafka's hosts.
+/// Returns whether clients can reach a listener under a name that it does not list.
 fn may_reach(claim: &ListenerClaim, name: &str) -> bool {
-    let host = claim
-        .host
-        .as_deref()
-        .filter(|_| !claim.has_brokers)
-        .map(without_port);
-    host.is_none_or(|host| {
+    host_of(claim).is_none_or(|host| {
         host.strip_prefix('*')
             .is_some_and(|suffix| name.ends_with(suffix))
     })
+}
+
+/// Returns whether a listener that [`may_reach`] `name` has as much right to it as the listeners `own`.
+fn contests(claim: &ListenerClaim, name: &str, own: &[ListenerClaim]) -> bool {
+    let words = |name: &str| format!("-{}-", name.replace('.', "-"));
+    match &claim.host {
+        // To an authority, a host belongs to the API that gets its challenges.
+        None => {
+            gets_challenges(claim)
+                && !own.iter().any(|own| {
+                    host_of(own) == Some(name)
+                        && CHALLENGE_PATH.starts_with(&own.path)
+                        && gets_challenges(own)
+                })
+        }
+        Some(host) if claim.has_brokers => {
+            name.starts_with('*') || words(name).contains(&words(host))
+        }
+        Some(_) => true,
+    }
+}
+
+/// Returns the hosts of a stored certificate that its team may keep in `spec`.
+fn granted(
+    state: &dyn StateReader,
+    put: &PutDocument,
+    spec: &Certificate,
+) -> Result<Vec<String>, AdminError> {
+    let before = CERTIFICATES
+        .get(state, &put.environment, &put.record.id)?
+        .map(|it| read_spec(&it.value))
+        .transpose()?;
+    Ok(before
+        .filter(|before| before.tags == spec.tags)
+        .map(|before| before.hosts)
+        .unwrap_or_default())
+}
+
+/// Returns the hosts for which edges must prefer any other certificate: those that a team has added while another team's API
+/// listens on every host. Only edges know whether its clients use such a host, with a certificate file.
+pub(crate) fn fallback_hosts(
+    write: &PendingWrite<'_>,
+    put: &PutDocument,
+    stored: &Stored,
+) -> Result<Vec<String>, AdminError> {
+    let (granted, mut hosts) = (
+        granted(write.state, put, &stored.spec)?,
+        stored.spec.hosts.clone(),
+    );
+    hosts.retain(|host| !granted.contains(host) || stored.progress.fallback_hosts.contains(host));
+    if hosts.is_empty() || write.principal.is_admin() {
+        return Ok(Vec::new());
+    }
+    let index = RouteIndex::of(write.state, &put.environment)?;
+    for claim in index.deployed().flat_map(|(routes, _)| &routes.claims) {
+        if host_of(claim).is_none()
+            && !write.principal.may(
+                &Target::api(&put.environment, &ApiId::from(&claim.api_id)),
+                Permission::Definition,
+                Action::Update,
+            )?
+        {
+            return Ok(hosts);
+        }
+    }
+    Ok(Vec::new())
+}
+
+/// A team's hosts are those that the rules of routes and the restricted domains have let it deploy.
+fn require_served(claims: &[ListenerClaim], hosts: &[&String]) -> Result<(), AdminError> {
+    let names = Vec::from_iter(
+        claims
+            .iter()
+            .filter_map(|claim| claim.host.as_deref())
+            .map(without_port),
+    );
+    match hosts.iter().find(|host| {
+        !names
+            .iter()
+            .any(|name| name == *host || is_preferred_host(host, name))
+    }) {
+        Some(host) => Err(Violation::new(
+            "hosts",
+            host,
+            "hosts that the API is deployed at; an administrator can add others",
+        )
+        .into()),
+        None => Ok(()),
+    }
 }
 
 fn taken(conflict: &str) -> AdminError {
@@ -101,24 +169,10 @@ struct Check<'a> {
 impl Check<'_> {
     /// An administrator can grant a host by storing the certificate. Its team can then replace it, unless another team names that
     /// host.
-    fn certificate(
-        &self,
-        PutDocument {
-            environment,
-            record,
-            ..
-        }: &PutDocument,
-        notices: &mut Notices,
-    ) -> Result<(), AdminError> {
+    fn certificate(&self, put: &PutDocument, notices: &mut Notices) -> Result<(), AdminError> {
+        let (environment, record) = (&put.environment, &put.record);
         let spec = read_spec(record)?;
-        let before = CERTIFICATES
-            .get(self.state, environment, &record.id)?
-            .map(|it| read_spec(&it.value))
-            .transpose()?;
-        let granted = before
-            .filter(|before| before.tags == spec.tags)
-            .map(|before| before.hosts)
-            .unwrap_or_default();
+        let granted = granted(self.state, put, &spec)?;
         let added = Vec::from_iter(spec.hosts.iter().filter(|host| !granted.contains(host)));
         let mut notify = |message| {
             notices.add(
@@ -128,8 +182,7 @@ impl Check<'_> {
             )
         };
         for host in &added {
-            for other in self
-                .overlapping(environment, host)?
+            for other in overlapping(self.state, environment, host)?
                 .iter()
                 .filter(|other| other.id != record.id)
             {
@@ -149,75 +202,47 @@ impl Check<'_> {
         if is_admin && spec.api.is_none() {
             return Ok(());
         }
-        for (routes, _) in RouteIndex::of(self.state, environment)?.deployed() {
-            for claim in routes
-                .claims
-                .iter()
-                .filter(|claim| spec.api.as_deref() != Some(&claim.api_id))
-            {
-                let named = spec.hosts.iter().find(|host| is_named_by(claim, host));
-                let Some(host) =
-                    named.or_else(|| added.iter().copied().find(|host| may_reach(claim, host)))
-                else {
-                    continue;
-                };
-                if !self.may_edit(environment, &ApiId::from(&claim.api_id))? {
-                    return Err(taken(&format!(
-                        "clients can use {host} for another team's API"
-                    )));
-                }
+        let object = match &spec.api {
+            Some(api) => deployed_object(self.state, self.ops, environment, api)?,
+            None => None,
+        };
+        let own = object.map_or_else(Vec::new, |it| claims_of(&it.definition));
+        let can_fall_back =
+            spec.api.is_some() && query::feature_level(self.state)? >= level::CERTIFICATE_CONTROL;
+        let index = RouteIndex::of(self.state, environment)?;
+        let claims = index.deployed().flat_map(|(routes, _)| &routes.claims);
+        for claim in claims.filter(|claim| spec.api.as_deref() != Some(&claim.api_id)) {
+            let named = spec.hosts.iter().find(|host| is_named_by(claim, host));
+            let reached = || added.iter().copied().filter(|host| may_reach(claim, host));
+            let contested = named
+                .or_else(|| reached().find(|host| !can_fall_back || contests(claim, host, &own)));
+            let Some(host) = contested.or_else(|| reached().next()) else {
+                continue;
+            };
+            let conflict = format!("clients can use {host} for another team's API");
+            if self.may_edit(environment, &ApiId::from(&claim.api_id))? {
                 notify(format!(
                     "clients can also use {host} for the API {:?}",
                     claim.api_name
                 ));
+            } else if contested.is_some() {
+                return Err(taken(&conflict));
+            } else {
+                notify(format!(
+                    "{conflict}, so an edge prefers any other certificate that it has for the host"
+                ));
             }
         }
-        match &spec.api {
-            Some(api) if !is_admin => self.require_served(environment, api, &added),
-            _ => Ok(()),
-        }
-    }
-
-    /// A team's hosts are those that the rules of routes and the restricted domains have let it deploy.
-    fn require_served(
-        &self,
-        environment: &EnvironmentId,
-        api: &ApiId,
-        hosts: &[&String],
-    ) -> Result<(), AdminError> {
-        let object = deployed_object(self.state, self.ops, environment, api)?;
-        let claims = object
-            .map(|object| claims_of(&object.definition))
-            .unwrap_or_default();
-        let names = Vec::from_iter(
-            claims
-                .iter()
-                .filter_map(|claim| claim.host.as_deref())
-                .map(without_port),
-        );
-        match hosts.iter().find(|host| {
-            !names
-                .iter()
-                .any(|name| name == *host || is_preferred_host(host, name))
-        }) {
-            Some(host) => Err(Violation::new(
-                "hosts",
-                host,
-                "hosts that the API is deployed at; an administrator can add others",
-            )
-            .into()),
-            None => Ok(()),
+        match spec.api.is_some() && !is_admin {
+            true => require_served(&own, &added),
+            false => Ok(()),
         }
     }
 
     /// An API that joined the host of another API's certificate would depend on that team, and keep it from replacing it.
     fn deployment(&self, op: &Deploy, notices: &mut Notices) -> Result<(), AdminError> {
         let environment = &op.environment;
-        if CERTIFICATES
-            .names(self.state, environment, None, 1)?
-            .items
-            .is_empty()
-        {
+        if !has_certificates(self.state, environment)? {
             return Ok(());
         }
         let hosts = |object: ApiObject<Value>| {
@@ -235,7 +260,7 @@ impl Check<'_> {
             .iter()
             .filter(|(host, _)| !before.contains_key(*host))
         {
-            for record in self.overlapping(environment, host)? {
+            for record in overlapping(self.state, environment, host)? {
                 let spec = read_spec(&record)?;
                 let Some(api) = spec.api.filter(|api| {
                     *api != op.api_id && spec.hosts.iter().any(|name| is_named_by(claim, name))
@@ -268,12 +293,8 @@ impl Check<'_> {
                 .iter()
                 .any(|op| matches!(op, Op::DeleteApi(op) if op.id.as_str() == api))
         };
-        let owner = key::resource(ResourceKind::Api, environment, id);
-        for stored in CERTIFICATES
-            .owned_by(self.state, environment, &owner, None, query::PAGE_MAX)?
-            .items
-        {
-            let (record, hosts) = (&stored.value, read_spec(&stored.value)?.hosts);
+        for record in owned_by(self.state, environment, id)? {
+            let hosts = read_spec(&record)?.hosts;
             let is_moved = |op: &Op| matches!(op, Op::PutDocument(op) if op.kind == CERTIFICATES.kind && (op.record.id == record.id || op.record.name == record.name));
             let uses = |claim: &ListenerClaim| {
                 hosts.iter().any(|host| is_named_by(claim, host)) && !is_deleted(&claim.api_id)
@@ -299,34 +320,5 @@ impl Check<'_> {
             Permission::Definition,
             Action::Update,
         )?)
-    }
-
-    /// Returns the certificates that serve a server name which `host` matches.
-    fn overlapping(
-        &self,
-        environment: &EnvironmentId,
-        host: &str,
-    ) -> Result<Vec<DocumentRecord>, AdminError> {
-        let prefixes = match host.split_once('.').unwrap_or((host, "")) {
-            ("*", domain) => vec![format!("{domain}/")],
-            (label, domain) => vec![format!("{domain}/{label}/"), format!("{domain}/*/")],
-        };
-        let (mut ids, mut records) = (BTreeSet::new(), Vec::new());
-        for prefix in prefixes {
-            paging::for_each(
-                |after| {
-                    CERTIFICATES.keys_from(self.state, environment, &prefix, after, query::PAGE_MAX)
-                },
-                |(_, id)| ids.extend([id]),
-            )?;
-        }
-        for id in ids {
-            records.extend(
-                CERTIFICATES
-                    .get(self.state, environment, &id)?
-                    .map(|found| found.value),
-            );
-        }
-        Ok(records)
     }
 }

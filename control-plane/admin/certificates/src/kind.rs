@@ -27,10 +27,10 @@ use tidegate_state::{
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{
-    claims::host_key,
+    hosts::host_key,
     rights::Owner,
     secrets,
-    status::Status,
+    status::{Status, chain_problem},
     stored::{CERTIFICATES, Stored},
     upload,
 };
@@ -147,9 +147,14 @@ impl PlainHooks for Certificates {
             "the certificate is also valid for {}, but edges use it only for its hosts",
             names.join(", ")
         );
-        Ok(Vec::from_iter((!names.is_empty()).then(|| {
-            Notice::new(NoticeCode::HostUnused, "hosts", message)
-        })))
+        let unused =
+            (!names.is_empty()).then(|| Notice::new(NoticeCode::HostUnused, "hosts", message));
+        let problem = document["certificate"]
+            .as_str()
+            .and_then(|chain| chain_problem(chain, now_ms()));
+        let problem = problem
+            .map(|it| Notice::new(NoticeCode::CertificateChain, "certificate", it.to_string()));
+        Ok(unused.into_iter().chain(problem).collect())
     }
 
     fn owners(&self, environment: &EnvironmentId, document: &Value) -> Vec<Bytes> {

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use tidegate_control_access::{GROUPS, MEMBERSHIPS, ROLES, USERS};
 use tidegate_control_admin_core::AdminError;
 use tidegate_state::{ApiId, ResourceKind, StateReader};
 use tidegate_telemetry::clock::now_ms;
@@ -16,7 +17,7 @@ use tokio::{
 
 use crate::{
     job::{Context, Job},
-    stored::{CERTIFICATES, CertificateRef},
+    stored::{CERTIFICATES, CertificateRef, PROGRESS},
 };
 
 const TICK: Duration = Duration::from_millis(500);
@@ -37,6 +38,9 @@ struct Queue {
     is_listed: bool,
     /// Those to read again.
     changed: BTreeSet<CertificateRef>,
+    /// Those to read again when rights change.
+    delegating: BTreeSet<CertificateRef>,
+    have_rights_changed: bool,
     /// The time of each next step, with the certificate's API.
     due: BTreeMap<CertificateRef, (u64, Option<ApiId>)>,
     jobs: JoinSet<()>,
@@ -70,7 +74,10 @@ impl Leader {
                     queue.start_due(&self.0);
                 }
                 batch = events.recv() => match batch {
-                    Ok(batch) if !batch.reset => queue.changed.extend(batch.events.iter().filter_map(certificate_of)),
+                    Ok(batch) if !batch.reset => {
+                        queue.changed.extend(batch.events.iter().filter_map(certificate_of));
+                        queue.have_rights_changed |= batch.events.iter().any(changes_rights);
+                    }
                     _ => queue.is_listed = false,
                 },
             }
@@ -79,14 +86,20 @@ impl Leader {
 }
 
 fn certificate_of(event: &tidegate_state::Event) -> Option<CertificateRef> {
-    let id = event
-        .id
-        .strip_prefix(CERTIFICATES.kind)?
-        .strip_prefix('/')?;
-    (event.kind == ResourceKind::Document).then(|| CertificateRef {
-        environment: event.environment.clone(),
-        id: id.to_owned(),
-    })
+    let (kind, id) = event.id.split_once('/')?;
+    (event.kind == ResourceKind::Document && [CERTIFICATES.kind, PROGRESS.kind].contains(&kind))
+        .then(|| CertificateRef {
+            environment: event.environment.clone(),
+            id: id.to_owned(),
+        })
+}
+
+fn changes_rights(event: &tidegate_state::Event) -> bool {
+    let kind = event.id.split('/').next().unwrap_or_default();
+    // Every login writes its user.
+    event.kind == ResourceKind::Document
+        && ([GROUPS.kind, MEMBERSHIPS.kind, ROLES.kind].contains(&kind)
+            || (kind == USERS.kind && event.deleted))
 }
 
 impl Queue {
@@ -101,6 +114,9 @@ impl Queue {
             self.changed
                 .extend(context.store.read_unbounded(CertificateRef::all).await?);
         }
+        if std::mem::take(&mut self.have_rights_changed) {
+            self.changed.append(&mut self.delegating);
+        }
         if self.changed.is_empty() {
             return Ok(());
         }
@@ -109,18 +125,33 @@ impl Queue {
             std::mem::take(&mut self.due),
         );
         let read = move |state: &dyn StateReader| {
+            let (mut delegating, mut stale) = (Vec::new(), Vec::new());
             for reference in changed {
-                match reference
-                    .read(state)?
-                    .and_then(|stored| Some((stored.due_ms()?, stored.spec.api)))
-                {
-                    Some(next) => due.insert(reference, next),
-                    None => due.remove(&reference),
+                due.remove(&reference);
+                let Some(mut stored) = reference.read(state)? else {
+                    continue;
                 };
+                delegating.extend(stored.delegates_challenges().then(|| reference.clone()));
+                if stored.recheck_challenge_apis(state)? {
+                    stale.push(stored.clone());
+                }
+                let time_ms = stored.due_ms();
+                due.extend(time_ms.map(|time_ms| (reference, (time_ms, stored.spec.api))));
             }
-            Ok(due)
+            Ok((due, delegating, stale))
         };
-        self.due = context.store.read_unbounded(read).await?;
+        let (due, delegating, stale) = context.store.read_unbounded(read).await?;
+        self.due = due;
+        self.delegating.extend(delegating);
+        // Not queued as jobs, because a withdrawal must not wait for orders.
+        for stored in stale {
+            let mut job = Job { context, stored };
+            match job.save(None).await {
+                // The other write has it read again.
+                Ok(()) | Err(AdminError::Contention) => {}
+                Err(error) => return Err(error),
+            }
+        }
         Ok(())
     }
 

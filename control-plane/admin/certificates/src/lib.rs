@@ -13,8 +13,11 @@
     reason = "only a node uses this crate, and every failure is an `AdminError`"
 )]
 
+mod challenge_apis;
 mod claims;
+mod coverage;
 mod deployed;
+mod hosts;
 mod job;
 mod kind;
 mod leader;
@@ -24,15 +27,18 @@ mod publish;
 mod rights;
 mod schedule;
 mod secrets;
+mod service;
 mod status;
 mod stored;
 mod upload;
 
 pub use self::{
     claims::HostClaims,
+    coverage::TagCoverage,
     job::Context,
     kind::Certificates,
     leader::Leader,
     publish::PublishCertificates,
-    status::{State, Status, statuses},
+    service::CertificateService,
+    status::{State, Status, checked_statuses, statuses},
 };

@@ -1,14 +1,15 @@
-//! Orders a certificate, and follows its renewal information.
+//! Orders and revokes a certificate, and follows its renewal information.
 
 use std::{panic::AssertUnwindSafe, time::Duration};
 
 use futures::FutureExt as _;
 use tidegate_certificate::KeyPair;
 use tidegate_control_acme::{
-    Account, AcmeError, Network, Order, RecordChange, change_record, generate_key,
+    Account, AcmeError, Network, Order, RecordChange, RevocationReason, change_record, generate_key,
 };
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::{
+    ErrorCode,
     certificate::{Acme, Material, PEM_BYTES_MAX},
     notifier::EventType,
 };
@@ -53,6 +54,17 @@ enum OrderError {
     Panic,
 }
 
+impl OrderError {
+    /// Returns a text that is safe to store and to show, whatever the authority has sent.
+    fn message(&self) -> String {
+        self.to_string()
+            .replace(char::is_control, " ")
+            .chars()
+            .take(MESSAGE_CHARS_MAX)
+            .collect()
+    }
+}
+
 /// What the calls for one certificate need.
 struct Client {
     key: SealingKey,
@@ -82,6 +94,31 @@ impl Job<'_> {
         } else {
             Ok(())
         }
+    }
+
+    /// Revokes a certificate in DER at its authority, and stores nothing.
+    pub(crate) async fn revoke(
+        &self,
+        certificate: &[u8],
+        reason: Option<RevocationReason>,
+        time_max: Duration,
+    ) -> Result<(), AdminError> {
+        let (settings, account) = (self.stored.require_acme()?, self.stored.issuing_account()?);
+        let calls = async {
+            let client = self.client(settings.clone())?;
+            let credentials = Credential::AcmeAccount.open(&client.key, &account.credentials)?;
+            let account = Account::open(&client.network, &credentials).await?;
+            Ok::<_, OrderError>(account.revoke(certificate, reason).await?)
+        };
+        let cause = match timeout(time_max, bounded(calls)).await {
+            Ok(Ok(())) => return Ok(()),
+            Ok(Err(error)) => error.message(),
+            Err(_elapsed) => "the authority has not responded in time".to_owned(),
+        };
+        Err(AdminError::precondition(
+            ErrorCode::RevocationFailed,
+            format!("the revocation is not confirmed: {cause}"),
+        ))
     }
 
     fn client(&self, settings: Acme) -> Result<Client, OrderError> {
@@ -207,7 +244,13 @@ impl Job<'_> {
                         }
                     }
                 };
-                self.stored.progress.account = Some(account.clone());
+                let progress = &mut self.stored.progress;
+                if let (Some(former), Some(issued)) = (
+                    progress.account.replace(account.clone()),
+                    &mut progress.issued,
+                ) {
+                    issued.account.get_or_insert(former);
+                }
                 self.save(None).await?;
                 account
             }
@@ -262,7 +305,7 @@ impl Job<'_> {
     /// Plans the next attempt. Users are notified from the second failure on, once a day.
     async fn fail(&mut self, error: OrderError, retry_after: Duration) -> Result<(), AdminError> {
         let (served, now_ms) = (self.stored.chain().map(|(_, validity)| validity), now_ms());
-        let (progress, message) = (&mut self.stored.progress, error.to_string());
+        let (progress, message) = (&mut self.stored.progress, error.message());
         match error {
             OrderError::Store(error) => return Err(error),
             OrderError::Acme(error) if error.ends_order() => {
@@ -278,11 +321,7 @@ impl Job<'_> {
         }
         let failure = progress.failure.get_or_insert_default();
         failure.count = failure.count.saturating_add(1);
-        failure.message = message
-            .replace(char::is_control, " ")
-            .chars()
-            .take(MESSAGE_CHARS_MAX)
-            .collect();
+        failure.message = message;
         failure.retry_ms =
             now_ms + backoff_ms(failure.count, served, now_ms).max(retry_after.as_secs() * 1000);
         tracing::warn!(

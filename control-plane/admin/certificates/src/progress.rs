@@ -1,8 +1,13 @@
 //! What the leader stores about a certificate. Times are Unix milliseconds.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tidegate_model::certificate::{Certificate, Challenge};
+use tidegate_model::{
+    ApiId,
+    certificate::{Certificate, Challenge},
+};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -16,6 +21,12 @@ pub(crate) struct Progress {
     pub failure: Option<Failure>,
     /// The time of the last expiry notice that was sent, as [`crate::schedule`] has planned it.
     pub notice_ms: u64,
+    /// The hosts for which edges prefer any other certificate.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub fallback_hosts: Vec<String>,
+    /// The APIs that get the challenges of an outside ACME client.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub challenge_apis: BTreeSet<ApiId>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -43,6 +54,20 @@ pub(crate) struct Issued {
     pub renewal_ms: u64,
     /// When to read the renewal information again.
     pub check_ms: u64,
+    /// Present if an operator has asked for the next order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replacement: Option<Replacement>,
+    /// The account that has ordered it and can revoke it, if the certificate has another by now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account: Option<StoredAccount>,
+}
+
+/// Why a certificate is replaced before its time, the most urgent last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Replacement {
+    Requested,
+    Revoked,
 }
 
 /// Consecutive failures of an order.

@@ -1,20 +1,20 @@
 //! Derives the object and the progress of a certificate from its new manifest.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use tidegate_certificate::{Chain, certificates};
 use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, paging};
 use tidegate_model::{
     ErrorCode,
-    certificate::{Material, Source},
+    certificate::{Material, Source, Validity},
 };
-use tidegate_state::{
-    Collection as _, Op, ResourceKind, StateReader, key,
-    op::{Deploy, PutDocument},
-    query,
-};
+use tidegate_state::{Collection as _, Op, StateReader, op::PutDocument, query};
+use tidegate_telemetry::clock::now_ms;
 
 use crate::{
-    deployed::{deployed_object, parse_object},
+    challenge_apis::ChallengeApis,
+    claims::fallback_hosts,
+    deployed::{deployed_object, is_written, owned_by, puts},
     stored::{CERTIFICATES, Stored},
 };
 
@@ -31,73 +31,99 @@ impl WriteRule for PublishCertificates {
     }
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
-        let puts = Vec::from_iter(write.prepared.ops.iter().filter_map(|op| match op {
-            Op::PutDocument(put) if put.kind == CERTIFICATES.kind => Some(put),
-            _ => None,
-        }));
-        check_counts(write.state, &puts)?;
+        let (state, ops) = (write.state, &write.prepared.ops);
+        let (puts, challenge_apis) = (Vec::from_iter(puts(ops)), ChallengeApis::of(state, ops)?);
+        check_counts(state, &puts)?;
+        let mut records = follow_apis(state, ops, &challenge_apis)?;
         for put in puts {
-            write
-                .records
-                .append(publish(write.state, &write.prepared.ops, put)?);
+            let mut stored = Stored::with_manifest(state, &put.environment, &put.record)?;
+            stored.owner_group = owner_group(state, ops, &stored)?;
+            stored.progress.fallback_hosts = fallback_hosts(write, put, &stored)?;
+            stored.progress.challenge_apis = challenge_apis.find(&put.environment, &put.record)?;
+            records.append(publish(stored)?);
         }
-        for op in &write.prepared.ops {
-            if let Op::Deploy(op) = op {
-                write
-                    .records
-                    .append(follow_owner(write.state, &write.prepared.ops, op)?);
-            }
-        }
+        write.records.append(records);
         Ok(())
     }
 }
 
-/// Gives the certificates of an API the group that owns its new deployment, because access rules of secrets name that.
-fn follow_owner(
+/// Updates what certificates copy from APIs: which get challenges, and the owning group, which access rules of secrets name.
+fn follow_apis(
     state: &dyn StateReader,
     ops: &[Op],
-    deploy: &Deploy,
+    challenge_apis: &ChallengeApis<'_>,
 ) -> Result<PreparedWrite, AdminError> {
-    let (environment, mut write) = (&deploy.environment, PreparedWrite::default());
-    let api = key::resource(ResourceKind::Api, environment, &deploy.api_id);
-    for found in CERTIFICATES
-        .owned_by(state, environment, &api, None, query::PAGE_MAX)?
-        .items
-    {
-        let is_written = ops.iter().any(|op| match op {
-            Op::PutDocument(op) => op.kind == CERTIFICATES.kind && op.record.id == found.value.id,
-            Op::DeleteDocument(op) => op.kind == CERTIFICATES.kind && op.id == found.value.id,
-            _ => false,
-        });
-        let stored = Stored::with_manifest(state, environment, &found.value)?;
-        if !is_written
-            && matches!(stored.material, Some(Material::Secret { .. }))
-            && let owner_group = parse_object(deploy)?.owner_group
-            && owner_group != stored.owner_group
-        {
-            write.append(
-                Stored {
-                    owner_group,
-                    ..stored
-                }
-                .write(),
+    let (mut affected, mut write) = (challenge_apis.affected()?, PreparedWrite::default());
+    for op in ops {
+        if let Op::Deploy(op) = op {
+            affected.extend(
+                owned_by(state, &op.environment, &op.api_id)?
+                    .into_iter()
+                    .map(|record| (&op.environment, record)),
             );
+        }
+    }
+    let mut seen = BTreeSet::new();
+    affected.retain(|(environment, record)| {
+        seen.insert((*environment, record.id.clone())) && !is_written(ops, &record.id)
+    });
+    for (environment, record) in affected {
+        let mut stored = Stored::with_manifest(state, environment, &record)?;
+        let api = stored.spec.api.as_ref();
+        if ops
+            .iter()
+            .any(|op| matches!(op, Op::DeleteApi(op) if Some(&op.id) == api))
+        {
+            continue;
+        }
+        let is_deployed = ops
+            .iter()
+            .any(|op| matches!(op, Op::Deploy(op) if Some(&op.api_id) == api));
+        let group = match stored.material {
+            Some(Material::Secret { .. }) if is_deployed => owner_group(state, ops, &stored)?,
+            _ => stored.owner_group.clone(),
+        };
+        let apis = challenge_apis.find(environment, &record)?;
+        if group != stored.owner_group || apis != stored.progress.challenge_apis {
+            (stored.owner_group, stored.progress.challenge_apis) = (group, apis);
+            write.append(stored.write());
         }
     }
     Ok(write)
 }
 
-fn publish(
+fn owner_group(
     state: &dyn StateReader,
     ops: &[Op],
-    put: &PutDocument,
-) -> Result<PreparedWrite, AdminError> {
-    let mut stored = Stored::with_manifest(state, &put.environment, &put.record)?;
-    stored.owner_group = match &stored.spec.api {
-        Some(api) => deployed_object(state, ops, &put.environment, api)?
-            .and_then(|object| object.owner_group),
-        None => None,
+    stored: &Stored,
+) -> Result<Option<String>, AdminError> {
+    let Some(api) = &stored.spec.api else {
+        return Ok(None);
     };
+    Ok(
+        deployed_object(state, ops, &stored.reference.environment, api)?
+            .and_then(|object| object.owner_group),
+    )
+}
+
+/// Returns the validity of an uploaded chain. Fails if clients would reject it, and accept the one that it replaces.
+fn check_chain(stored: &Stored, chain: &str) -> Result<Validity, AdminError> {
+    let [new, old] = [chain, stored.chain().map_or("", |(old, _)| old)].map(certificates);
+    let new = Chain::parse(&new)
+        .ok_or_else(|| AdminError::field("certificate", "X.509 certificates in PEM"))?;
+    match Chain::parse(&old).and_then(|old| new.regression_from(&old, now_ms())) {
+        None => Ok(new.validity()),
+        Some(problem) => {
+            let expected = format!(
+                "a chain that clients can verify, like the current one of {:?}: {problem}",
+                stored.name
+            );
+            Err(AdminError::field("certificate", &expected))
+        }
+    }
+}
+
+fn publish(mut stored: Stored) -> Result<PreparedWrite, AdminError> {
     // The change may have corrected the cause of a failure, so a new order starts at once.
     (stored.progress.order, stored.progress.failure) = (None, None);
     let material = match &stored.spec.source {
@@ -108,8 +134,7 @@ fn publish(
             key: key.clone(),
         },
         Source::Uploaded { chain, key } => {
-            let (_, validity) = tidegate_certificate::names_and_validity(chain.expose())
-                .ok_or_else(|| AdminError::field("certificate", "X.509 certificates in PEM"))?;
+            let validity = check_chain(&stored, chain.expose())?;
             Material::Stored {
                 chain: chain.expose().clone(),
                 key: key.expose().clone(),

@@ -45,7 +45,11 @@ impl Stored {
         Some(match (&self.progress.failure, &self.progress.order) {
             (Some(failure), _) => failure.retry_ms,
             (None, Some(_)) => 0,
-            (None, None) => self.issued().map_or(0, |issued| issued.renewal_ms),
+            (None, None) => self.issued().map_or(0, |issued| match issued.replacement {
+                // Not 0, with which it would wait among the first orders.
+                Some(_) => issued.time_ms,
+                None => issued.renewal_ms,
+            }),
         })
     }
 
@@ -81,6 +85,8 @@ impl Issued {
             time_ms: now_ms,
             renewal_ms: 0,
             check_ms: now_ms,
+            replacement: None,
+            account: None,
         };
         issued.renew_at(validity.expires_ms - validity.lifetime_ms() / 3, validity);
         issued

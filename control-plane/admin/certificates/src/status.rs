@@ -3,21 +3,29 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
+use tidegate_certificate::{Chain, ChainProblem, certificates};
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::certificate::Source;
 use tidegate_state::{EnvironmentId, StateReader};
 
-use crate::stored::{CertificateRef, Stored};
+use crate::{
+    progress::Replacement,
+    stored::{CertificateRef, Stored},
+};
 
 /// The first that applies to a certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum State {
     Expired,
+    /// It is revoked, and its replacement is not issued yet.
+    Revoked,
     /// Its last order has failed.
     Failing,
-    /// It is ordered for the first time, or for a changed manifest.
+    /// It is ordered for the first time, for a changed manifest, or on request.
     Ordering,
+    /// Clients cannot verify its chain.
+    Invalid,
     Expiring,
     /// Only edges can read it, and they report its problems.
     External,
@@ -46,22 +54,43 @@ pub struct Status {
     pub failures: u32,
     /// The cause of the last of them.
     pub error: Option<String>,
+    /// Why clients reject its chain, or may.
+    pub chain_problem: Option<String>,
 }
 
 impl Status {
     pub(crate) fn of(stored: Stored, now_ms: u64) -> Self {
+        let problem = stored
+            .chain()
+            .and_then(|(chain, _)| chain_problem(chain, now_ms));
+        Self::new(stored, problem, now_ms)
+    }
+
+    fn new(stored: Stored, problem: Option<ChainProblem>, now_ms: u64) -> Self {
+        let replacement = stored
+            .progress
+            .issued
+            .as_ref()
+            .and_then(|issued| issued.replacement);
         let expires_ms = stored.chain().map(|(_, validity)| validity.expires_ms);
         let is_expiring = stored.notices_ms().any(|time_ms| time_ms <= now_ms);
         let state = match &stored.spec.source {
             _ if expires_ms.is_some_and(|time_ms| time_ms <= now_ms) => State::Expired,
+            _ if replacement == Some(Replacement::Revoked) => State::Revoked,
             Source::Acme(_) if stored.progress.failure.is_some() => State::Failing,
-            Source::Acme(_) if stored.issued().is_none() => State::Ordering,
+            Source::Acme(_) if stored.issued().is_none() || replacement.is_some() => {
+                State::Ordering
+            }
+            _ if problem.is_some_and(ChainProblem::is_fatal) => State::Invalid,
             _ if is_expiring => State::Expiring,
             Source::Secret { .. } => State::External,
             Source::Acme(_) | Source::Uploaded { .. } => State::Valid,
         };
         Self {
-            renews_ms: stored.order_ms().filter(|time_ms| *time_ms > 0),
+            renews_ms: stored
+                .order_ms()
+                .filter(|time_ms| *time_ms > 0 && state != State::Ordering),
+            chain_problem: problem.map(|problem| problem.to_string()),
             failures: stored
                 .progress
                 .failure
@@ -78,15 +107,27 @@ impl Status {
     }
 }
 
-/// Returns the statuses of the certificates of all environments.
+pub(crate) fn chain_problem(pem: &str, now_ms: u64) -> Option<ChainProblem> {
+    Chain::parse(&certificates(pem))?.problem(None, now_ms)
+}
+
+/// Returns the statuses of the certificates of all environments, without the cost of checking their chains.
 pub fn statuses(state: &dyn StateReader, now_ms: u64) -> Result<Vec<Status>, AdminError> {
+    read_all(state, &|stored| Status::new(stored, None, now_ms))
+}
+
+/// Like [`statuses`], with the problems of chains.
+pub fn checked_statuses(state: &dyn StateReader, now_ms: u64) -> Result<Vec<Status>, AdminError> {
+    read_all(state, &|stored| Status::of(stored, now_ms))
+}
+
+fn read_all(
+    state: &dyn StateReader,
+    status: &dyn Fn(Stored) -> Status,
+) -> Result<Vec<Status>, AdminError> {
     let mut all = Vec::new();
     for reference in CertificateRef::all(state)? {
-        all.extend(
-            reference
-                .read(state)?
-                .map(|stored| Status::of(stored, now_ms)),
-        );
+        all.extend(reference.read(state)?.map(status));
     }
     Ok(all)
 }

@@ -3,9 +3,9 @@
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, paging};
 use tidegate_model::{
-    Kind,
+    ErrorCode, Kind,
     certificate::{
-        CERTIFICATE_KIND, CHALLENGES_KIND, Certificate, CertificateObject, Material, Validity,
+        Acme, CERTIFICATE_KIND, CHALLENGES_KIND, Certificate, CertificateObject, Material, Validity,
     },
 };
 use tidegate_state::{
@@ -20,7 +20,7 @@ pub(crate) const CERTIFICATES: Documents<'static> = Documents {
     level: level::CERTIFICATES,
     is_global: false,
 };
-const PROGRESS: Documents<'static> = Documents {
+pub(crate) const PROGRESS: Documents<'static> = Documents {
     kind: Kind::CertificateStatus.name(),
     ..CERTIFICATES
 };
@@ -145,9 +145,32 @@ impl Stored {
         }
     }
 
-    /// Returns the write of the progress and the object.
-    pub(crate) fn write(&self) -> PreparedWrite {
-        let (CertificateRef { environment, id }, spec) = (&self.reference, &self.spec);
+    /// Returns its ACME settings, or the error for a certificate from elsewhere.
+    pub(crate) fn require_acme(&self) -> Result<&Acme, AdminError> {
+        self.spec
+            .acme()
+            .ok_or_else(|| self.not_ordered("has no ACME settings"))
+    }
+
+    /// Returns the account that has ordered what edges serve.
+    pub(crate) fn issuing_account(&self) -> Result<&StoredAccount, AdminError> {
+        self.require_acme()?;
+        let issued = self.progress.issued.as_ref();
+        issued
+            .and_then(|issued| issued.account.as_ref().or(self.progress.account.as_ref()))
+            .ok_or_else(|| self.not_ordered("has not been issued to an account of this cluster"))
+    }
+
+    fn not_ordered(&self, cause: &str) -> AdminError {
+        AdminError::precondition(
+            ErrorCode::CertificateNotOrdered,
+            format!("the certificate {:?} {cause}", self.name),
+        )
+    }
+
+    /// Returns the write of the progress, for a change that does not concern edges.
+    pub(crate) fn write_progress(&self) -> PreparedWrite {
+        let CertificateRef { environment, id } = &self.reference;
         // The newest account of a digest is first.
         let key = |account: &StoredAccount| {
             format!(
@@ -164,9 +187,26 @@ impl Stored {
             document: encode(&self.progress).into(),
             owners: vec![CERTIFICATES.resource_key(environment, id)],
         };
+        PreparedWrite {
+            preconditions: vec![PROGRESS.precondition(environment, id, self.revision)],
+            ops: vec![PROGRESS.put_op(environment, progress)],
+            ..PreparedWrite::default()
+        }
+    }
+
+    /// Returns the write of the progress and the object.
+    pub(crate) fn write(&self) -> PreparedWrite {
+        let (CertificateRef { environment, id }, spec) = (&self.reference, &self.spec);
+        let (fallback_hosts, hosts) = spec
+            .hosts
+            .iter()
+            .cloned()
+            .partition(|host| self.progress.fallback_hosts.contains(host));
         let object = self.material.clone().map(|material| CertificateObject {
             name: self.name.clone(),
-            hosts: spec.hosts.clone(),
+            hosts,
+            fallback_hosts,
+            challenge_apis: self.progress.challenge_apis.clone(),
             tags: spec.tags.clone(),
             api: spec.api.clone(),
             owner_group: self.owner_group.clone(),
@@ -187,11 +227,9 @@ impl Stored {
                 .unwrap_or_default()
                 .into(),
         };
-        PreparedWrite {
-            preconditions: vec![PROGRESS.precondition(environment, id, self.revision)],
-            ops: vec![PROGRESS.put_op(environment, progress), publish.into()],
-            ..PreparedWrite::default()
-        }
+        let mut write = self.write_progress();
+        write.ops.push(publish.into());
+        write
     }
 }
 

@@ -1,14 +1,11 @@
 //! Checks an uploaded chain and key, and puts their stored forms into the document.
 
 use serde_json::{Value, json};
-use tidegate_certificate::KeyPair;
+use tidegate_certificate::{CLOCK_SKEW_MS, KeyPair};
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::Violation;
 use tidegate_sealing::{SealingKey, is_sealed, webhook::Credential};
 use tidegate_telemetry::clock::now_ms;
-
-/// How far the clock of an issuer may be ahead.
-const CLOCK_SKEW_MS: u64 = 5 * 60_000;
 
 /// Parses a chain with its key, which may be sealed.
 pub(crate) fn parse(sealing: &SealingKey, chain: &str, key: &str) -> Result<KeyPair, AdminError> {

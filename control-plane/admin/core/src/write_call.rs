@@ -128,7 +128,7 @@ write_requests! {
     ReplayWebhookRequest RestoreApiRequest ReviewRequest RevokeEdgeRequest RevokeTokenRequest RollbackApiRequest
     RolloutRequest RotateSigningKeyRequest RotateSigningSecretRequest StartApiRequest StartRolloutRequest StopApiRequest
     SubscriptionActionRequest TransferOwnershipRequest UndeployAssetRequest UpdateApplicationRequest UpdatePageRequest
-    UpdateUserRequest UploadMediaRequest SpecificationRequest
+    UpdateUserRequest UploadMediaRequest SpecificationRequest RenewCertificateRequest RevokeCertificateRequest
 }
 
 impl WriteRequest for tidegate_proto::portal::v1::NotificationsRequest {

@@ -131,6 +131,13 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         &[("ListPlugins", Read, PerResource)],
     ),
     (
+        "tidegate.admin.v1.CertificateService",
+        &[
+            ("RenewCertificate", Write, PerResource),
+            ("RevokeCertificate", Write, PerResource),
+        ],
+    ),
+    (
         "tidegate.admin.v1.ClusterService",
         &[
             ("GetStatus", Read, MONITORING.user),

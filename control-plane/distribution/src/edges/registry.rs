@@ -131,6 +131,7 @@ impl Registry {
         edge.addresses = hello.addresses.iter().cloned().collect();
         edge.relay.clear();
         edge.trusts_all_clients = hello.trusts_all_clients;
+        edge.lacks_geoip_database = hello.lacks_geoip_database;
         edge.follows_waves = hello.follows_waves;
         edge.follows_asset_waves = hello.follows_asset_waves;
         if std::mem::take(&mut edge.restored) {

@@ -28,6 +28,7 @@ fn hello(edge_id: &str) -> ValidHello {
         addresses: Vec::new(),
         supports_queries: true,
         trusts_all_clients: false,
+        lacks_geoip_database: false,
         follows_asset_waves: true,
         follows_waves: true,
     }

@@ -5,6 +5,7 @@ mod apis;
 mod applications;
 mod audits;
 mod categories;
+mod certificates;
 mod deployments;
 mod documents;
 mod imports;

@@ -1,9 +1,9 @@
 //! The list of all operations.
 
 use super::{
-    analytics, apis, applications, audits, categories, deployments, imports, keys, media, members,
-    metadata, notifications, pages, plans, reviews, rollouts, rulesets, scores, subscriptions,
-    verify, webhooks,
+    analytics, apis, applications, audits, categories, certificates, deployments, imports, keys,
+    media, members, metadata, notifications, pages, plans, reviews, rollouts, rulesets, scores,
+    subscriptions, verify, webhooks,
 };
 use crate::operation::Operation;
 
@@ -22,6 +22,7 @@ pub(crate) fn all()
         ("API keys", keys::operations()?),
         ("Applications", applications::operations()?),
         ("Categories", categories::operations()?),
+        ("Certificates", certificates::operations()?),
         ("Media", media::operations()?),
         ("Pages", pages::operations()?),
         ("API metadata", metadata::operations()?),

@@ -13,7 +13,12 @@ use tidegate_telemetry::tasks::Tasks;
 use super::parts::AdminParts;
 
 /// Starts every one. Each waits by itself for the node to lead.
-pub(super) fn spawn(store: &Store, parts: &AdminParts, tasks: &Tasks) {
+pub(super) fn spawn(
+    store: &Store,
+    parts: &AdminParts,
+    orders: Arc<certificates::Context>,
+    tasks: &Tasks,
+) {
     let (store, edges) = (|| store.clone(), || Arc::clone(&parts.edges));
     let sources = alerts::Sources {
         store: store(),
@@ -22,12 +27,6 @@ pub(super) fn spawn(store: &Store, parts: &AdminParts, tasks: &Tasks) {
         quotas: Arc::clone(&parts.quotas),
         analytics: parts.analytics.clone(),
     };
-    let orders = Arc::new(certificates::Context {
-        store: store(),
-        edges: edges(),
-        keys: parts.property_keys.clone(),
-        networks: parts.notifications.networks.clone(),
-    });
     let leases = Leases::new(store(), edges(), parts.webhooks.clone());
 
     tasks.spawn("webhook leases", leases.run());

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use rustls::{crypto::aws_lc_rs::default_provider, sign::CertifiedKey};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
+use tidegate_certificate::{Chain, ChainProblem};
+use tidegate_edge_core::clock::now_ms;
 use zeroize::Zeroizing;
 
 use super::error::CertificateError;
@@ -13,7 +15,7 @@ use crate::{certificate_expiry::Expiry, config::SettingSecrets};
 pub(super) const DIRECTORY_MAX: usize = 256;
 
 /// A file with its content.
-#[derive(PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(super) struct PemFile {
     path: PathBuf,
     content: Zeroizing<Vec<u8>>,
@@ -63,7 +65,7 @@ impl PemFile {
 }
 
 /// A certificate chain with its key.
-#[derive(PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub(super) struct KeyPair {
     pub(super) chain: PemFile,
     pub(super) key: PemFile,
@@ -98,6 +100,19 @@ impl KeyPair {
         pairs.collect()
     }
 
+    /// Goes back to `active` if that is an earlier version which works, and this one does not. Returns the file and the cause.
+    pub(super) fn keep_working(&mut self, active: &Self) -> Option<(PathBuf, ChainProblem)> {
+        if self.key.path != active.key.path || self.chain == active.chain {
+            return None;
+        }
+        let (new, old) = (
+            self.chain.certificates().ok()?,
+            active.chain.certificates().ok()?,
+        );
+        let problem = Chain::parse(&new)?.regression_from(&Chain::parse(&old)?, now_ms())?;
+        Some((std::mem::replace(self, active.clone()).chain.path, problem))
+    }
+
     pub(super) fn expiry(&self) -> Option<Expiry> {
         Expiry::of(
             self.chain.path.display().to_string(),
@@ -107,6 +122,12 @@ impl KeyPair {
 
     pub(super) fn parse(&self) -> Result<CertifiedKey, CertificateError> {
         let chain = self.chain.certificates()?;
+        if let Some(problem) = Chain::parse(&chain)
+            .and_then(|it| it.problem(None, now_ms()))
+            .filter(|it| it.is_fatal())
+        {
+            tracing::warn!(certificate = %self.chain.path.display(), %problem, "clients may reject a certificate");
+        }
         let key = PrivateKeyDer::from_pem_slice(&self.key.content);
         let key = key.map_err(|source| self.key.malformed(source))?;
         CertifiedKey::from_der(chain, key, &default_provider()).map_err(|source| {

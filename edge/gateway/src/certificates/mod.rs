@@ -5,6 +5,7 @@ mod error;
 mod key_pair;
 mod object;
 mod reload;
+mod replacement;
 mod view;
 
 pub(crate) use self::{

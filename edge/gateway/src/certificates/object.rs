@@ -33,7 +33,7 @@ pub(super) struct LoadError {
 }
 
 impl LoadError {
-    fn invalid(field: &'static str, cause: &dyn std::fmt::Display) -> Self {
+    pub(super) fn invalid(field: &'static str, cause: &dyn std::fmt::Display) -> Self {
         Self {
             code: INVALID,
             field,
@@ -81,18 +81,18 @@ impl Loader<'_> {
         &self,
         object: &CertificateObject,
         subscriptions: &mut Vec<Subscription>,
-    ) -> Result<Loaded, LoadError> {
+    ) -> Result<(KeyPair, Option<Expiry>), LoadError> {
         let parse = |chain: &str, key: &str| {
             KeyPair::parse(chain, key)
                 .map_err(|error| LoadError::invalid(error.field(), &format!("expected {error}")))
         };
-        let (pair, expiry) = match &object.material {
+        Ok(match &object.material {
             Material::Stored { chain, key, .. } => (parse(chain, &self.open(key)?)?, None),
             Material::Secret { chain, key } => {
                 let [chain_pem, key_pem] = [("certificate", chain), ("key", key)]
                     .map(|(field, reference)| self.read(object, field, reference, subscriptions));
                 let pair = parse(&chain_pem?, &key_pem?)?;
-                if let Some(host) = object.hosts.iter().find(|host| !pair.covers(host)) {
+                if let Some(host) = object.all_hosts().find(|host| !pair.covers(host)) {
                     return Err(LoadError::invalid(
                         "hosts",
                         &format!("{chain} is not valid for {host}"),
@@ -101,24 +101,7 @@ impl Loader<'_> {
                 let expiry = Expiry::of(chain.clone(), &pair.certified.cert);
                 (pair, expiry)
             }
-        };
-        // While a certificate for further hosts is ordered, the previous one serves those that it can.
-        let hosts = Vec::from_iter(
-            object
-                .hosts
-                .iter()
-                .filter(|host| pair.covers(host))
-                .cloned(),
-        );
-        let entry = Arc::new(HostEntry::Certificate {
-            key: Arc::new(pair.certified),
-            expires_ms: pair.validity.expires_ms,
-        });
-        let entries = hosts
-            .into_iter()
-            .map(|host| (host, Arc::clone(&entry)))
-            .collect();
-        Ok(Loaded { entries, expiry })
+        })
     }
 
     fn open(&self, sealed: &str) -> Result<Zeroizing<String>, LoadError> {

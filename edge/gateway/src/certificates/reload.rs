@@ -1,11 +1,12 @@
 //! Loads the certificates from files or secrets, and reloads them when they change.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc, time::Duration};
 
 use rustls::{
     RootCertStore,
     server::{WebPkiClientVerifier, danger::ClientCertVerifier},
 };
+use tidegate_certificate::ChainProblem;
 use tidegate_edge_core::{
     clock::now_ms,
     tls::{ListenerTls, TlsMaterial},
@@ -81,6 +82,7 @@ impl Certificates {
         state.file_certificates.store(self.content.expiries());
         let mut warned = BTreeMap::new();
         let mut rejected = None;
+        let mut kept = Vec::new();
         let mut is_unreadable = false;
         loop {
             warn_of_expiry(&state.certificate_expiries(), &mut warned);
@@ -91,7 +93,7 @@ impl Certificates {
                 continue;
             };
             let was_unreadable = std::mem::replace(&mut is_unreadable, read.is_err());
-            let content = match read {
+            let mut content = match read {
                 Ok(content) => content,
                 Err(_) if was_unreadable => continue,
                 Err(error) => {
@@ -99,6 +101,10 @@ impl Certificates {
                     continue;
                 }
             };
+            let logged = std::mem::replace(&mut kept, content.keep_working(&self.content));
+            for (path, problem) in kept.iter().filter(|it| !logged.contains(it)) {
+                tracing::warn!(certificate = %path.display(), %problem, "clients would reject a new certificate; keeping the current one");
+            }
             if content == self.content || rejected.as_ref() == Some(&content) {
                 continue;
             }
@@ -138,6 +144,20 @@ impl Content {
             others: others.transpose()?.unwrap_or_default(),
             client_cas: authorities.transpose()?,
         })
+    }
+
+    /// Undoes the changes that would break a certificate of `active`, and returns them.
+    fn keep_working(&mut self, active: &Self) -> Vec<(PathBuf, ChainProblem)> {
+        let pairs = self.default.iter_mut().chain(&mut self.others);
+        pairs
+            .filter_map(|new| {
+                active
+                    .default
+                    .iter()
+                    .chain(&active.others)
+                    .find_map(|old| new.keep_working(old))
+            })
+            .collect()
     }
 
     fn expiries(&self) -> Arc<Vec<Expiry>> {

@@ -6,13 +6,17 @@ use std::{
     sync::Arc,
 };
 
+use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_secrets::Subscription;
 use tidegate_edge_transport::tls::{HostEntries, ManagedCertificates};
 use tidegate_model::certificate::{CERTIFICATE_KIND, CHALLENGES_KIND, CertificateObject};
 use tidegate_sync::edge::ObjectRejection;
 use tidegate_view::{TreeChange, VerifiedView, ViewTree, diff};
 
-use super::object::{LoadError, Loaded, Loader};
+use super::{
+    object::{LoadError, Loaded, Loader},
+    replacement::replace,
+};
 use crate::{certificate_expiry::Expiry, node_state::NodeState};
 
 /// The kind and the ID of an object.
@@ -52,12 +56,15 @@ impl ViewCertificates {
             let loaded = match view.get(key.0, &key.1) {
                 None => Ok(Loaded::default()),
                 Some(object) if key.0 == CHALLENGES_KIND => Loaded::challenges(object),
-                Some(object) => serde_json::from_slice(object)
-                    .map_err(LoadError::from)
-                    .and_then(|object| {
-                        let loaded = loader.load(&object, &mut subscriptions);
-                        loaded.inspect_err(|_| self.keep_previous(&key, &object))
-                    }),
+                Some(object) => serde_json::from_slice(object).map_err(LoadError::from).map(
+                    |object: CertificateObject| {
+                        let new = loader.load(&object, &mut subscriptions);
+                        let (loaded, error) = replace(&object, self.previous(&key), new, now_ms());
+                        self.rejected
+                            .extend(error.map(|error| (key.clone(), error)));
+                        loaded
+                    },
+                ),
             };
             match subscriptions.is_empty() {
                 true => self.subscriptions.remove(&key),
@@ -82,12 +89,11 @@ impl ViewCertificates {
         )
     }
 
-    /// Stages the active version without the hosts that `object` has given up, which another team may have by now.
-    fn keep_previous(&mut self, key: &Key, object: &CertificateObject) {
-        let mut entries = self.active.get(key).cloned().unwrap_or_default();
-        entries.retain(|(host, _)| object.hosts.contains(host));
-        let expiry = self.expiries.get(key).cloned();
-        self.staged.insert(key.clone(), Loaded { entries, expiry });
+    fn previous(&self, key: &Key) -> Loaded {
+        Loaded {
+            entries: self.active.get(key).cloned().unwrap_or_default(),
+            expiry: self.expiries.get(key).cloned(),
+        }
     }
 
     /// Uses the staged changes from the next handshake on.

@@ -42,19 +42,22 @@ fn protocol_of<'s>(route: &'s Route<'s>, connection: &ConnectionInfo) -> Box<Any
 
 impl Handler for Gateway {
     async fn handle(&self, mut request: Request, connection: &Rc<ConnectionInfo>) -> Reply {
+        let snapshot = self.current();
+        let route = snapshot.route(&request.parts, connection.server_id);
         let certificates = &self.context.settings.certificates;
         if certificates.is_in_use()
-            && let Some(response) = acme_challenge::respond(certificates, &request.parts)
+            && let Some(response) =
+                acme_challenge::respond(certificates, &request.parts, route.as_ref())
         {
             return Reply::Response(response);
         }
-        let snapshot = self.current();
-        let route = snapshot.route(&request.parts, connection.server_id);
         let Some(route) = route
             .or_else(|| mcp::route_metadata(&snapshot, &mut request.parts, connection.server_id))
         else {
             return self.not_found(&request.parts, connection);
         };
+        let forwarding = &self.context.settings.forwarding;
+        forwarding.remove_console_cookies(&mut request.parts.headers, route.info);
         let shares = &route.services(&self.services).shares;
         let permits = match admission::admit(shares, &mut request, connection) {
             Ok(permits) => permits,

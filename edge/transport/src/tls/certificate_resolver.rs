@@ -9,10 +9,13 @@ use rustls::{
 };
 use x509_parser::extensions::GeneralName;
 
-use super::{client_verifier::parse, managed::ManagedCertificates};
+use super::{
+    client_verifier::parse,
+    managed::{ManagedCertificates, Rank},
+};
 
 /// Prefers a certificate with the exact name, then a wildcard certificate, then the default one. For each name, a certificate
-/// of the control plane precedes those of files until it expires.
+/// of the control plane precedes those of files while it is valid, unless it is a fallback.
 #[derive(Debug)]
 pub struct CertificateResolver {
     default: Option<Arc<CertifiedKey>>,
@@ -55,9 +58,9 @@ impl CertificateResolver {
             .managed
             .is_in_use()
             .then(|| UnixTime::now().as_secs() * 1000);
+        let managed = |name: &str, rank| self.managed.find(name, rank, now_ms?, is_usable);
         let current = |name: &str| {
-            let managed = now_ms.and_then(|now_ms| self.managed.find(name, now_ms, is_usable));
-            managed.or_else(|| {
+            managed(name, Rank::Valid).or_else(|| {
                 self.by_name
                     .get(name)?
                     .iter()
@@ -65,14 +68,14 @@ impl CertificateResolver {
                     .cloned()
             })
         };
-        // With an expired certificate the client reports the true cause.
-        let expired = |name: &str| self.managed.find(name, 0, is_usable);
         let name = hello.server_name()?.trim_end_matches('.');
         let wildcard = || Some(format!("*.{}", name.split_once('.')?.1));
+        let ranked = |rank| managed(name, rank).or_else(|| managed(&wildcard()?, rank));
         current(name)
             .or_else(|| current(&wildcard()?))
-            .or_else(|| expired(name))
-            .or_else(|| expired(&wildcard()?))
+            .or_else(|| ranked(Rank::Fallback))
+            // With an invalid certificate the client reports the true cause.
+            .or_else(|| ranked(Rank::Invalid))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::{
     collections::HashMap,
+    ops::Range,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -26,9 +27,13 @@ pub enum HostEntry {
     Certificate {
         /// The chain and its key.
         key: Arc<CertifiedKey>,
-        /// Its expiry, in Unix milliseconds.
-        expires_ms: u64,
+        /// When clients accept it, in Unix milliseconds; empty if they never do.
+        valid_ms: Range<u64>,
+        /// Whether every other certificate for the name has precedence.
+        is_fallback: bool,
     },
+    /// The IDs of the APIs that may respond to challenges for the host.
+    ChallengeApis(Vec<String>),
     /// An open challenge `http-01`.
     Challenge {
         /// The last segment of its path.
@@ -36,6 +41,14 @@ pub enum HostEntry {
         /// The body of its response.
         response: String,
     },
+}
+
+/// The precedence of a certificate, highest first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rank {
+    Valid,
+    Fallback,
+    Invalid,
 }
 
 /// Entries with their hosts.
@@ -87,25 +100,38 @@ impl ManagedCertificates {
             })
     }
 
-    /// Returns the usable certificate of exactly this name that expires last, if that is after `time_ms`.
+    /// Returns whether an API may respond to the challenges of exactly this host.
+    pub fn is_challenge_api(&self, host: &str, api: &str) -> bool {
+        let by_host = self.by_host.read();
+        let mut entries = by_host.get(host).into_iter().flatten();
+        entries.any(|entry| matches!(&**entry, HostEntry::ChallengeApis(ids) if ids.iter().any(|id| id == api)))
+    }
+
+    /// Returns the usable certificate of exactly this name and rank that expires last.
     pub(super) fn find(
         &self,
         name: &str,
-        time_ms: u64,
+        rank: Rank,
+        now_ms: u64,
         is_usable: impl Fn(&CertifiedKey) -> bool,
     ) -> Option<Arc<CertifiedKey>> {
         let by_host = self.by_host.read();
-        let usable = by_host
-            .get(name)?
-            .iter()
-            .filter_map(|entry| match &**entry {
-                HostEntry::Certificate { key, expires_ms }
-                    if *expires_ms > time_ms && is_usable(key) =>
-                {
-                    Some((expires_ms, key))
-                }
-                _ => None,
-            });
+        let usable = by_host.get(name)?.iter().filter_map(|entry| {
+            let HostEntry::Certificate {
+                key,
+                valid_ms,
+                is_fallback,
+            } = &**entry
+            else {
+                return None;
+            };
+            let own = match (valid_ms.contains(&now_ms), is_fallback) {
+                (true, false) => Rank::Valid,
+                (true, true) => Rank::Fallback,
+                (false, _) => Rank::Invalid,
+            };
+            (own == rank && is_usable(key)).then_some((valid_ms.end, key))
+        });
         usable
             .max_by_key(|(expires_ms, _)| *expires_ms)
             .map(|(_, key)| Arc::clone(key))

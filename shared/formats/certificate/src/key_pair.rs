@@ -6,6 +6,8 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 use tidegate_model::certificate::{Validity, covers};
 use x509_parser::{extensions::GeneralName, parse_x509_certificate};
 
+use crate::chain::validity_of;
+
 /// What was expected in place of a chain or a key. It quotes neither.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyPairError {
@@ -123,19 +125,12 @@ fn describe(der: &[u8]) -> Option<(Vec<String>, Validity)> {
             GeneralName::DNSName(name) => Some(name.to_ascii_lowercase()),
             _ => None,
         });
-    let period = certificate.validity();
-    let [starts_ms, expires_ms] = [period.not_before, period.not_after]
-        .map(|time| u64::try_from(time.timestamp()).unwrap_or(0) * 1000);
-    Some((
-        names.collect(),
-        Validity {
-            starts_ms,
-            expires_ms,
-        },
-    ))
+    Some((names.collect(), validity_of(&certificate)))
 }
 
-fn pem(label: &str, der: &[u8]) -> String {
+/// Returns one block of PEM.
+#[must_use]
+pub fn pem(label: &str, der: &[u8]) -> String {
     let lines: String = der
         .chunks(48)
         .map(|line| STANDARD.encode(line) + "\n")

@@ -2,8 +2,10 @@
 
 #![warn(missing_docs)]
 
+mod chain;
 mod key_pair;
 #[cfg(test)]
 mod tests;
 
-pub use key_pair::{KeyPair, KeyPairError, names_and_validity};
+pub use chain::{CLOCK_SKEW_MS, Chain, ChainProblem, certificates};
+pub use key_pair::{KeyPair, KeyPairError, names_and_validity, pem};

@@ -27,3 +27,73 @@ fn errors_tell_which_part_is_wrong() {
         KeyPairError::Mismatch
     );
 }
+
+type Issuer = rcgen::CertifiedIssuer<'static, rcgen::KeyPair>;
+
+/// In 2033.
+const NOW_MS: u64 = 2_000_000_000_000;
+
+fn issue(name: &str, issuer: Option<&Issuer>, edit: fn(&mut rcgen::CertificateParams)) -> Issuer {
+    let (mut parameters, key) = (
+        rcgen::CertificateParams::default(),
+        rcgen::KeyPair::generate().unwrap(),
+    );
+    parameters
+        .distinguished_name
+        .push(rcgen::DnType::CommonName, name);
+    edit(&mut parameters);
+    match issuer {
+        Some(issuer) => Issuer::signed_by(parameters, key, issuer).unwrap(),
+        None => Issuer::self_signed(parameters, key).unwrap(),
+    }
+}
+
+#[test]
+fn a_problem_is_fatal_only_if_no_root_makes_the_chain_work() {
+    use ChainProblem as P;
+    let plain = |name, issuer: &Issuer| issue(name, Some(issuer), |_| {});
+    let expired = |name, issuer: &Issuer| {
+        issue(name, Some(issuer), |it| {
+            it.not_after = rcgen::date_time_ymd(2020, 1, 1)
+        })
+    };
+    let root = issue("root", None, |_| {});
+    let (ca, same_name, old) = (
+        plain("ca", &root),
+        plain("ca", &root),
+        expired("old", &root),
+    );
+    let (leaf, below_old) = (plain("leaf", &ca), plain("below", &old));
+    let early = issue("leaf", Some(&ca), |it| {
+        it.not_before = rcgen::date_time_ymd(2040, 1, 1)
+    });
+    let client = issue("leaf", Some(&ca), |it| {
+        it.extended_key_usages = vec![rcgen::ExtendedKeyUsagePurpose::ClientAuth]
+    });
+    let replaced = [leaf.der().clone(), ca.der().clone()];
+    let cases: &[(&[&Issuer], _)] = &[
+        (&[&root], None),
+        (&[&leaf, &ca], None),
+        (&[&leaf, &leaf, &root, &same_name, &old, &ca], None),
+        (&[&leaf], Some(P::MissingIssuer)),
+        (&[&leaf, &root], Some(P::WrongIssuer)),
+        (&[&leaf, &same_name], Some(P::WrongIssuer)),
+        (&[&below_old, &old], Some(P::ExpiredIssuer)),
+        (&[&expired("leaf", &ca), &ca], Some(P::Expired)),
+        (&[&early, &ca], Some(P::NotYetValid)),
+        (&[&client, &ca], Some(P::NotForServers)),
+        (&[&plain("leaf", &root)], Some(P::LeafAlone)),
+        (
+            &[&plain("leaf", &below_old), &below_old, &old],
+            Some(P::BrokenPath),
+        ),
+        (&[&leaf, &ca, &below_old], Some(P::BrokenPath)),
+    ];
+    for (index, (chain, expected)) in cases.iter().enumerate() {
+        let chain = Vec::from_iter(chain.iter().map(|it| it.der().clone()));
+        let found = Chain::parse(&chain)
+            .unwrap()
+            .problem(Chain::parse(&replaced).as_ref(), NOW_MS);
+        assert_eq!(found, *expected, "case {index}");
+    }
+}

@@ -9,9 +9,12 @@ pub enum StoreError {
     /// Content of another format than PEM must be base64.
     #[error("the content is not base64")]
     Base64(#[source] base64::DecodeError),
-    /// A PKCS#12 store is malformed, or the password is wrong.
+    /// A PKCS#12 store is malformed.
     #[error("the PKCS#12 store cannot be opened: {0}")]
     Pkcs12(String),
+    /// The MAC of a PKCS#12 store does not match.
+    #[error("the PKCS#12 store cannot be opened: wrong password, or the store was changed")]
+    Pkcs12Password,
     /// A Java key store is truncated or malformed.
     #[error("malformed Java key store")]
     Jks,

@@ -1,6 +1,6 @@
 //! Reads certificates and identities from a PKCS#12 or Java key store.
 
-use p12_keystore::{KeyStore as Pkcs12, KeyStoreEntry, Pkcs12ImportPolicy};
+use p12_keystore::{KeyStore as Pkcs12, KeyStoreEntry, Pkcs12ImportPolicy, error::Error};
 use rustls_pki_types::CertificateDer;
 
 use crate::{
@@ -95,8 +95,10 @@ fn open_pkcs12(
     password: &str,
     policy: Pkcs12ImportPolicy,
 ) -> Result<Vec<StoreEntry>, StoreError> {
-    let opened = Pkcs12::from_pkcs12(store, password, policy)
-        .map_err(|error| StoreError::Pkcs12(error.to_string()))?;
+    let opened = Pkcs12::from_pkcs12(store, password, policy).map_err(|error| match error {
+        Error::MacError(_) => StoreError::Pkcs12Password,
+        other => StoreError::Pkcs12(other.to_string()),
+    })?;
     let der = |certificate: &p12_keystore::Certificate| {
         CertificateDer::from(certificate.as_der().to_vec())
     };

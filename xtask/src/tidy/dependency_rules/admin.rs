@@ -156,6 +156,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-distribution",
             "tidegate-model",
             "tidegate-net",
+            "tidegate-proto",
             "tidegate-sealing",
             "tidegate-state",
             "tidegate-telemetry",

@@ -11,6 +11,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-check",
             "tidegate-import",
             "tidegate-input",
+            "tidegate-keystore",
             "tidegate-model",
             "tidegate-pages",
             "tidegate-policies",

@@ -107,7 +107,7 @@ impl ApiService {
         let (mut deployment, used) = self.store.read_after(call, committed, work).await?;
         deployment
             .notices
-            .extend(client_address::warning(&self.edges, used).await);
+            .extend(client_address::warnings(&self.edges, used).await);
         Ok(Response::new(deployment))
     }
 
@@ -335,7 +335,7 @@ impl api_service_server::ApiService for ApiService {
         );
         let of_rules = checked.notices.about(Kind::Api.manifest_kind(), &api);
         let mut notices = Vec::from_iter(preview.notices.iter().chain(of_rules).map(notice));
-        notices.extend(client_address::warning(&self.edges, preview.client_address).await);
+        notices.extend(client_address::warnings(&self.edges, preview.client_address).await);
         Ok(Response::new(PreviewDeploymentResponse { notices }))
     }
 

@@ -83,7 +83,7 @@ impl AssetService {
             .extend(committed.notices.about(kind, &id).map(notice));
         deployment
             .notices
-            .extend(client_address::warning(&self.edges, used).await);
+            .extend(client_address::warnings(&self.edges, used).await);
         Ok(deployment)
     }
 

@@ -1,4 +1,4 @@
-//! Warns about deployments that rely on the client address while an edge lets any client forge it.
+//! Warns about deployments that rely on the client address while an edge lets any client forge it, or cannot locate it.
 
 mod index;
 mod scan;
@@ -6,5 +6,5 @@ mod warning;
 
 pub use self::{
     index::exposed_apis,
-    warning::{ClientAddressUse, REMEDY, warning},
+    warning::{ClientAddressUse, GEOIP_REMEDY, REMEDY, warnings},
 };

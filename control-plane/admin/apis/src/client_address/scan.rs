@@ -28,6 +28,20 @@ pub(super) fn first_use(definition: &Value) -> Option<String> {
         .or_else(|| plans().find_map(|plan| find(plan, is_keyless(plan))))
 }
 
+/// Returns whether an enabled step looks up the location of the address.
+pub(super) fn needs_geoip(value: &Value) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(needs_geoip),
+        Value::Object(fields) if value["enabled"] != false => {
+            match text(value, "policy").and_then(tidegate_policies::find) {
+                Some(policy) => policy.needs_geoip_database(),
+                None => fields.values().any(needs_geoip),
+            }
+        }
+        _ => false,
+    }
+}
+
 /// `is_keyless` is set where anonymous clients are admitted, which limits count by address.
 fn find(value: &Value, is_keyless: bool) -> Option<String> {
     match value {

@@ -1,4 +1,4 @@
-//! The deployment warning about a client address that can be spoofed.
+//! The deployment warnings about a client address that can be spoofed, or cannot be located.
 
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, render};
@@ -15,12 +15,15 @@ use super::scan;
 /// Remedy shown with the warning.
 pub const REMEDY: &str =
     "set --trusted-proxies on the edges to the networks of your proxies, or to \"\" without any";
+/// Remedy for an edge that cannot locate addresses.
+pub const GEOIP_REMEDY: &str = "set --geoip-database on the edges";
 
 /// A deployed API or asset that relies on the client address.
 #[derive(Debug)]
 pub struct ClientAddressUse {
     /// The first feature that relies on it, such as `ip-filtering`.
     feature: String,
+    needs_geoip: bool,
     entitlement: Entitlement,
 }
 
@@ -56,12 +59,21 @@ impl ClientAddressUse {
     pub fn is_exposed_on(&self, edge: &PeerEdge) -> bool {
         edge.connected && edge.trusts_all_clients && self.entitlement.includes(edge)
     }
+
+    /// Returns whether its requests fail on `edge` for lack of a database.
+    pub fn lacks_geoip_on(&self, edge: &PeerEdge) -> bool {
+        self.needs_geoip
+            && edge.connected
+            && edge.lacks_geoip_database
+            && self.entitlement.includes(edge)
+    }
 }
 
 /// What a deployed object itself says about its use of the client address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Profile {
     feature: Option<String>,
+    needs_geoip: bool,
     /// The IDs of the shared policy groups that it runs.
     groups: Vec<String>,
     entitlement: Entitlement,
@@ -97,6 +109,7 @@ impl Profile {
         let groups = Vec::from_iter(groups.filter_map(|(_, id)| id.as_str().map(str::to_owned)));
         Ok((feature.is_some() || !groups.is_empty()).then(|| Self {
             feature,
+            needs_geoip: scan::needs_geoip(definition),
             groups,
             entitlement: Entitlement::new(environment, live.value),
         }))
@@ -108,35 +121,64 @@ impl Profile {
         state: &dyn StateReader,
         environment: &EnvironmentId,
     ) -> Result<Option<ClientAddressUse>, AdminError> {
-        let mut feature = self.feature.clone();
+        let (mut feature, mut needs_geoip) = (self.feature.clone(), self.needs_geoip);
         for group in &self.groups {
-            if feature.is_none() {
-                let kind = AssetKind::SharedPolicyGroup.as_str();
-                feature = ClientAddressUse::find(state, environment, kind, group)?
-                    .map(|usage| usage.feature);
+            let kind = AssetKind::SharedPolicyGroup.as_str();
+            if let Some(usage) = ClientAddressUse::find(state, environment, kind, group)? {
+                feature.get_or_insert(usage.feature);
+                needs_geoip |= usage.needs_geoip;
             }
         }
         Ok(feature.map(|feature| ClientAddressUse {
             feature,
+            needs_geoip,
             entitlement: self.entitlement.clone(),
         }))
     }
 }
 
-/// Returns the warning for a deployment, if it is exposed on any edge. Other nodes are queried only if `used` is set.
-pub async fn warning(edges: &EdgeDirectory, usage: Option<ClientAddressUse>) -> Option<Notice> {
-    let usage = usage?;
-    let exposed = edges.filter_map(|edge| usage.is_exposed_on(edge).then(|| edge.edge_id.clone()));
-    let exposed = exposed.await;
-    let first = exposed.iter().min()?;
-    let edges = match exposed.len() - 1 {
+/// Returns the warnings for a deployment. Other nodes are queried only if `usage` is set.
+pub async fn warnings(edges: &EdgeDirectory, usage: Option<ClientAddressUse>) -> Vec<Notice> {
+    let Some(usage) = usage else {
+        return Vec::new();
+    };
+    let mut notices = Vec::new();
+    if let Some(edges) = name_edges(edges, &usage, ClientAddressUse::is_exposed_on).await {
+        let message = format!(
+            "{} relies on the client address, which any client can forge with X-Forwarded-For on {edges}; {REMEDY}",
+            usage.feature
+        );
+        notices.push(tidegate_model::Notice::new(
+            NoticeCode::ClientAddressUntrusted,
+            "",
+            message,
+        ));
+    }
+    if usage.needs_geoip
+        && let Some(edges) = name_edges(edges, &usage, ClientAddressUse::lacks_geoip_on).await
+    {
+        let message = format!(
+            "a step needs a GeoIP database, so its requests get 503 on {edges}; {GEOIP_REMEDY}"
+        );
+        notices.push(tidegate_model::Notice::new(
+            NoticeCode::GeoipDatabaseMissing,
+            "",
+            message,
+        ));
+    }
+    notices.iter().map(render::notice).collect()
+}
+
+async fn name_edges(
+    edges: &EdgeDirectory,
+    usage: &ClientAddressUse,
+    is_affected: fn(&ClientAddressUse, &PeerEdge) -> bool,
+) -> Option<String> {
+    let found = edges.filter_map(|edge| is_affected(usage, edge).then(|| edge.edge_id.clone()));
+    let found = found.await;
+    let first = found.iter().min()?;
+    Some(match found.len() - 1 {
         0 => format!("edge {first}"),
         more => format!("edge {first} and {more} more"),
-    };
-    let message = format!(
-        "{} relies on the client address, which any client can forge with X-Forwarded-For on {edges}; {REMEDY}",
-        usage.feature
-    );
-    let notice = tidegate_model::Notice::new(NoticeCode::ClientAddressUntrusted, "", message);
-    Some(render::notice(&notice))
+    })
 }

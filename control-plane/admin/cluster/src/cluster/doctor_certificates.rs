@@ -1,8 +1,8 @@
-//! Finds the resources of the kind `Certificate` that expire, cannot be ordered, or reach no edge.
+//! Finds the resources of the kind `Certificate` that expire, have an invalid chain, cannot be ordered, or reach no edge.
 
 use std::collections::BTreeSet;
 
-use tidegate_control_admin_certificates::{State, Status, statuses};
+use tidegate_control_admin_certificates::{State, Status, checked_statuses};
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::{FindingCode, TagSelector};
 use tidegate_proto::{
@@ -21,7 +21,7 @@ const REPLACE: &str =
 pub(super) fn check(
     state: &dyn StateReader,
     edges: &[PeerEdge],
-) -> Result<[Vec<Finding>; 4], AdminError> {
+) -> Result<[Vec<Finding>; 5], AdminError> {
     let views = BTreeSet::from_iter(edges.iter().map(|edge| (&edge.environment, &edge.tags)));
     let is_served = |it: &Status| {
         views.iter().any(|(environment, tags)| {
@@ -29,7 +29,7 @@ pub(super) fn check(
                 && TagSelector::parse(tags).is_ok_and(|selector| selector.accepts(&it.tags))
         })
     };
-    let all = statuses(state, now_ms())?;
+    let all = checked_statuses(state, now_ms())?;
     let found = |applies: &dyn Fn(&&Status) -> bool, severity, code, problem, remedy| {
         let listed = Vec::from_iter(
             all.iter()
@@ -63,6 +63,13 @@ pub(super) fn check(
             FindingCode::CertificateCloseToExpiry,
             "expire soon",
             REPLACE,
+        ),
+        found(
+            &|it| it.state == State::Invalid,
+            Severity::Warning,
+            FindingCode::CertificateChainInvalid,
+            "cannot be verified by clients",
+            "upload the full chain; see the cause: tidegate certificate list",
         ),
         found(
             &|it| it.failures > 0,

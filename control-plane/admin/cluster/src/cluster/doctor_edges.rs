@@ -20,7 +20,7 @@ use super::doctor::{CheckContext, finding, names};
 use crate::edges::state_of;
 
 /// The result of each check.
-pub(super) type CheckResults = [Option<Finding>; 4];
+pub(super) type CheckResults = [Option<Finding>; 5];
 
 /// Page size when reading assets.
 const PAGE: usize = 200;
@@ -76,8 +76,22 @@ pub(super) fn check(
         warning(
             FindingCode::ClientAddressUntrusted,
             "edges accept X-Forwarded-For from any client, and these rely on the client address",
-            &exposed(state, &edges)?,
+            &exposed(
+                state,
+                edges.iter().filter(|edge| edge.trusts_all_clients),
+                ClientAddressUse::is_exposed_on,
+            )?,
             client_address::REMEDY,
+        ),
+        warning(
+            FindingCode::GeoipDatabaseMissing,
+            "edges without a GeoIP database respond 503 for",
+            &exposed(
+                state,
+                edges.iter().filter(|edge| edge.lacks_geoip_database),
+                ClientAddressUse::lacks_geoip_on,
+            )?,
+            client_address::GEOIP_REMEDY,
         ),
     ];
     Ok((edges, checked))
@@ -132,22 +146,23 @@ fn warning(code: FindingCode, summary: &str, found: &[String], remedy: &str) -> 
     (!found.is_empty()).then(|| finding(Severity::Warning, code, message, remedy))
 }
 
-/// Lists the APIs and organisations that rely on an address that clients of some edge can forge.
-fn exposed(state: &dyn StateReader, edges: &[PeerEdge]) -> Result<Vec<String>, AdminError> {
+/// Lists the APIs and organisations whose use of the client address `is_affected` on one of `edges`.
+fn exposed<'a>(
+    state: &dyn StateReader,
+    edges: impl Iterator<Item = &'a PeerEdge>,
+    is_affected: fn(&ClientAddressUse, &PeerEdge) -> bool,
+) -> Result<Vec<String>, AdminError> {
     // One edge represents all edges with the same view.
-    let mut trusting = BTreeMap::<&str, BTreeMap<&str, &PeerEdge>>::new();
-    for edge in edges
-        .iter()
-        .filter(|edge| edge.connected && edge.trusts_all_clients)
-    {
-        let of_environment = trusting.entry(&edge.environment).or_default();
+    let mut views = BTreeMap::<&str, BTreeMap<&str, &PeerEdge>>::new();
+    for edge in edges.filter(|edge| edge.connected) {
+        let of_environment = views.entry(&edge.environment).or_default();
         of_environment.insert(&edge.view_id, edge);
     }
     let mut exposed = Vec::new();
-    for (environment, edges) in trusting {
+    for (environment, edges) in views {
         let environment = &EnvironmentId::from(environment);
         let is_exposed =
-            |used: ClientAddressUse| edges.values().any(|edge| used.is_exposed_on(edge));
+            |used: ClientAddressUse| edges.values().any(|edge| is_affected(&used, edge));
         let apis = client_address::exposed_apis(state, environment, is_exposed)?;
         exposed.extend(apis.iter().map(|name| format!("api {name:?}")));
         let mut objects = Vec::new();

@@ -86,6 +86,7 @@ subjects! {
         => |_| Object::None;
     DeleteMediaRequest DownloadMediaRequest ListMediaRequest UploadMediaRequest => |_| Object::None;
     GetManagerRequest PutSpecificationRequest SpecificationRequest => |_| Object::None;
+    RenewCertificateRequest RevokeCertificateRequest => |_| Object::None;
     BroadcastRequest => |it| Object::Apis(vec![it.api.clone()]);
     CreatePageRequest GetPageDocumentRequest ListPageTreeRequest PreviewPageRequest UpdatePageRequest
         => |_| Object::None;

@@ -39,6 +39,10 @@ fn object(cluster: &Cluster, id: &str) -> Option<String> {
     String::from_utf8(query::object(&cluster.state, &hash).unwrap()?.into()).ok()
 }
 
+fn field(cluster: &Cluster, id: &str, name: &str) -> Value {
+    serde_json::from_str::<Value>(&object(cluster, id).unwrap()).unwrap()[name].take()
+}
+
 fn teams(route_of_ada: &str) -> Cluster {
     let mut cluster = Cluster::new();
     cluster.deploy("ada", &[api("a", route_of_ada)]).unwrap();
@@ -52,7 +56,7 @@ fn no_team_gets_a_certificate_for_a_host_of_another() {
         ("a.test/a", "A.test"),
         ("a.test:8443/a", "*.test"),
         ("*.a.test/a", "x.y.a.test"),
-        ("/a", "b.test"),
+        ("/.well-known", "b.test"),
     ] {
         assert_rejected(
             teams(route).deploy("bob", &[uploaded("b", host)]),
@@ -96,13 +100,15 @@ fn a_team_replaces_what_an_administrator_has_granted_until_the_host_is_shared() 
         ["host-shared"]
     );
     cluster.deploy("bob", &[uploaded("b", "b.test")]).unwrap();
-    assert_rejected(
-        cluster.deploy(
+    assert_eq!(field(&cluster, "b-tls", "hosts"), json!(["b.test"]));
+    // The grant was for other edges.
+    cluster
+        .deploy(
             "bob",
             &[with(uploaded("b", "b.test"), "spec.tags", json!(["eu"]))],
-        ),
-        "CLAIM_TAKEN",
-    );
+        )
+        .unwrap();
+    assert_eq!(field(&cluster, "b-tls", "hosts"), json!([]));
     assert_eq!(
         codes(cluster.deploy(ADMIN, &[api("a", "b.test/a")])),
         ["host-shared"]
@@ -251,4 +257,81 @@ fn a_certificate_gets_the_tags_of_its_api_and_follows_its_owning_group() {
             .unwrap()
             .contains(r#""owner_group":"team-a""#)
     );
+}
+
+#[test]
+fn beside_an_api_without_a_host_a_team_gets_a_fallback_until_an_administrator_grants_the_host() {
+    let mut cluster = Cluster::at_level(6);
+    cluster.deploy("ada", &[api("a", "/a")]).unwrap();
+    cluster.deploy("bob", &[api("b", "b.test/b")]).unwrap();
+    assert_rejected(
+        cluster.deploy("bob", &[uploaded("b", "b.test")]),
+        "CLAIM_TAKEN",
+    );
+    let mut cluster = teams("/a");
+    assert_rejected(
+        cluster.deploy("bob", &[uploaded("b", "c.test")]),
+        "that the API is deployed at",
+    );
+    assert_eq!(
+        codes(cluster.deploy("bob", &[uploaded("b", "b.test")])),
+        ["host-shared"]
+    );
+    for (user, fallback) in [("bob", json!(["b.test"])), (ADMIN, Value::Null)] {
+        cluster.deploy(user, &[uploaded("b", "b.test")]).unwrap();
+        assert_eq!(field(&cluster, "b-tls", "fallback_hosts"), fallback);
+    }
+}
+
+#[test]
+fn only_an_api_of_the_certificates_owner_gets_challenges() {
+    let solver = [api("solver", "a.test/.well-known/acme-challenge")];
+    let apis = |cluster: &Cluster| field(cluster, "a-tls", "challenge_apis");
+    for (owner, user, expected) in [
+        (Some("a"), "ada", true),
+        (Some("a"), "bob", false),
+        (None, "ada", false),
+        (None, ADMIN, true),
+    ] {
+        let mut cluster = teams("a.test/a");
+        cluster.deploy(user, &solver).unwrap();
+        cluster
+            .deploy(ADMIN, &[with(uploaded("a", "a.test"), "spec.api", owner)])
+            .unwrap();
+        assert_eq!(
+            apis(&cluster) == json!(["solver"]),
+            expected,
+            "{owner:?} {user}"
+        );
+    }
+    let mut cluster = teams("a.test/a");
+    cluster.deploy("ada", &[uploaded("a", "a.test")]).unwrap();
+    cluster.deploy("ada", &solver).unwrap();
+    for (role, expected) in [("USER", json!(["solver"])), ("OWNER", Value::Null)] {
+        let all =
+            json!([{"user": "ada", "roles": ["PRIMARY_OWNER"]}, {"user": "bob", "roles": [role]}]);
+        cluster
+            .deploy(ADMIN, &[members("api/solver", all)])
+            .unwrap();
+        assert_eq!(apis(&cluster), expected, "{role}");
+    }
+}
+
+#[test]
+fn tags_that_separate_an_api_from_its_certificate_get_a_warning() {
+    let mut cluster = Cluster::new();
+    let at = |tag: &str| {
+        [api("a", "a.test/"), uploaded("a", "a.test")].map(|it| with(it, "spec.tags", json!([tag])))
+    };
+    assert!(codes(cluster.deploy("ada", &at("eu"))).is_empty());
+    assert_eq!(
+        codes(cluster.deploy("ada", &at("us")[..1])),
+        ["certificate-tags"]
+    );
+    assert!(codes(cluster.deploy("ada", &at("US")[1..])).is_empty());
+    assert_eq!(
+        codes(cluster.deploy("ada", &at("eu")[1..])),
+        ["certificate-tags"]
+    );
+    assert!(codes(cluster.deploy("ada", &at("asia"))).is_empty());
 }

@@ -30,6 +30,8 @@ pub struct EdgeInfo {
     pub addresses: Vec<(String, String)>,
     /// Whether it accepts `X-Forwarded-For` from any client.
     pub trusts_all_clients: bool,
+    /// Whether the edge has no `--geoip-database`.
+    pub lacks_geoip_database: bool,
 }
 
 /// An edge's state at startup.

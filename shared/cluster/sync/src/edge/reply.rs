@@ -39,6 +39,7 @@ pub(super) fn hello(info: &EdgeInfo, held: Option<&VerifiedView>, keyset_version
         addresses: info.addresses.iter().cloned().collect(),
         answers: true,
         trusts_all_clients: info.trusts_all_clients,
+        lacks_geoip_database: info.lacks_geoip_database,
         follows_waves: true,
         follows_asset_waves: true,
     }

@@ -41,6 +41,8 @@ pub struct ValidHello {
     pub supports_queries: bool,
     /// Whether the edge accepts `X-Forwarded-For` from any client.
     pub trusts_all_clients: bool,
+    /// Whether the edge has no `--geoip-database`.
+    pub lacks_geoip_database: bool,
     /// Whether the edge follows the waves of rollouts.
     pub follows_waves: bool,
     /// Whether it follows those of assets too.
@@ -175,6 +177,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
         addresses,
         supports_queries: hello.answers,
         trusts_all_clients: hello.trusts_all_clients,
+        lacks_geoip_database: hello.lacks_geoip_database,
         follows_waves: hello.follows_waves,
         follows_asset_waves: hello.follows_asset_waves,
     })

@@ -11,6 +11,9 @@ mod tests;
 pub use self::{
     acme::{Acme, Dns, DnsProvider, ExternalAccount, Rfc2136, TsigAlgorithm},
     hosts::{HOSTS_MAX, covers, wildcard_of},
-    object::{CERTIFICATE_KIND, CHALLENGES_KIND, CertificateObject, Challenge, Material, Validity},
+    object::{
+        CERTIFICATE_KIND, CHALLENGE_PATH, CHALLENGES_KIND, CertificateObject, Challenge, Material,
+        Validity,
+    },
     spec::{CERTIFICATE, Certificate, PEM_BYTES_MAX, Source},
 };

@@ -1,6 +1,8 @@
 //! The objects of a certificate in a view. They are outside the [`ConfigSnapshot`](crate::ConfigSnapshot), so that the
 //! deployment of an API does not pass over them.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use crate::ApiId;
@@ -9,6 +11,8 @@ use crate::ApiId;
 pub const CERTIFICATE_KIND: &str = "certificate";
 /// The kind of a certificate's list of open `http-01` [`Challenge`]s, which every edge of the environment gets.
 pub const CHALLENGES_KIND: &str = "acme-challenges";
+/// What precedes the token in the path of a challenge `http-01`.
+pub const CHALLENGE_PATH: &str = "/.well-known/acme-challenge/";
 
 /// A certificate that edges serve.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +29,19 @@ pub struct CertificateObject {
     pub owner_group: Option<String>,
     /// The chain and the key.
     pub material: Material,
+    /// Further server names, for which every other certificate has precedence. Older edges do not serve them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fallback_hosts: Vec<String>,
+    /// The APIs that may respond to the challenges of an outside ACME client for its hosts.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub challenge_apis: BTreeSet<ApiId>,
+}
+
+impl CertificateObject {
+    /// Returns its hosts, including the fallback hosts.
+    pub fn all_hosts(&self) -> impl Iterator<Item = &String> {
+        self.hosts.iter().chain(&self.fallback_hosts)
+    }
 }
 
 /// Where an edge gets a chain and its key.

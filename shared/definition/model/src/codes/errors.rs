@@ -133,6 +133,10 @@ codes! {
             => "Choose another path or host.",
         AssetInUse = "ASSET_IN_USE": "Another resource depends on the dictionary, shared policy group or certificate."
             => "Remove that reference first, or ask an administrator.",
+        CertificateNotOrdered = "CERTIFICATE_NOT_ORDERED": "The certificate to be renewed or revoked was not ordered by Tidegate."
+            => "Renew or revoke it at its authority, and store the new one.",
+        RevocationFailed = "REVOCATION_FAILED": "The certificate authority has not confirmed a revocation."
+            => "Correct the cause in the message, and revoke the certificate again.",
         FormatUnsupported = "NO_SUCH_SPELLING": "The kind of resource cannot be exported in this format."
             => "Choose another format.",
         NotHttp = "NOT_HTTP": "An API without an HTTP listener cannot be exported as OpenAPI."

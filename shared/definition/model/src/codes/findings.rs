@@ -68,6 +68,8 @@ codes! {
             => "Find the reason with `tidegate edges describe`.",
         ClientAddressUntrusted = "CLIENT_ADDRESS_UNTRUSTED": "APIs rely on the client address, but edges accept `X-Forwarded-For` from any client."
             => "Configure the trusted proxies of the edges.",
+        GeoipDatabaseMissing = "GEOIP_DATABASE_MISSING": "APIs need a GeoIP database, and edges that serve them have none."
+            => "Set `--geoip-database` on the edges.",
         ListenerCertificateExpiry = "LISTENER_CERTIFICATE_ENDS": "A certificate file of an edge expires soon or has expired."
             => "Replace the file.",
         SecretFailed = "SECRET_FAILED": "Edges have no value for a secret."
@@ -101,6 +103,8 @@ codes! {
             => "Give it the sharding tags of its edges.",
         CertificateExpired = "CERTIFICATE_EXPIRED": "A certificate has expired."
             => "Upload a new certificate, or check why its order fails.",
+        CertificateChainInvalid = "CERTIFICATE_CHAIN_INVALID": "Clients cannot verify the chain of a certificate."
+            => "Find the cause with `tidegate certificate list`, and upload the full chain.",
         CertificateCloseToExpiry = "CERTIFICATE_CLOSE_TO_EXPIRY": "A certificate expires soon."
             => "Upload a new certificate, or check why its order fails.",
         CertificateOrderFailed = "CERTIFICATE_ORDER_FAILED": "A certificate cannot be ordered."

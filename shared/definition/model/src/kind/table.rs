@@ -133,6 +133,14 @@ const PLAN_VERBS: &[V] = &[
     V::Closed,
 ];
 const ALERT_VERBS: &[V] = &[V::Created, V::Updated, V::Deleted, V::MuteChanged];
+const CERTIFICATE_VERBS: &[V] = &[
+    V::Created,
+    V::Updated,
+    V::Deleted,
+    V::RenewalRequested,
+    V::RevocationRequested,
+    V::Revoked,
+];
 const USER_VERBS: &[V] = &[
     V::Created,
     V::Updated,
@@ -193,7 +201,7 @@ impl Kind {
             Self::Alert => document.manifest("Alert").guard(Environment(P::Alert)).per_api().audit(ALERT_VERBS),
             Self::Dashboard => document.manifest("Dashboard").guard(Environment(P::Dashboard)).read_by(everyone),
             Self::Portal => document.manifest("Portal").guard(Environment(P::Settings)),
-            Self::Certificate => document.manifest("Certificate").guard(Environment(P::Settings)).per_api(),
+            Self::Certificate => document.manifest("Certificate").guard(Environment(P::Settings)).per_api().audit(CERTIFICATE_VERBS),
             Self::Media => document.manifest("Media"),
 
             Self::User => global.manifest("User").guard(Organization(P::User)).audit(USER_VERBS),
@@ -213,9 +221,9 @@ impl Kind {
 
             // These are audited as events of their API, asset or alert.
             Self::Review | Self::Rollout | Self::AssetRollout | Self::AlertMute => document.audit(&[]),
-            Self::AlertHistory | Self::AlertStatus | Self::CertificateStatus | Self::ExpiryNotice | Self::RolloutFigures => document.audit(&[]),
+            Self::AlertHistory | Self::AlertStatus | Self::ExpiryNotice | Self::RolloutFigures => document.audit(&[]),
             Self::AuditExport | Self::Inbox | Self::UsedId => global.audit(&[]),
-            Self::AcceptedTerms | Self::InboxEvents | Self::MediaContent | Self::MediaLock | Self::Notification
+            Self::AcceptedTerms | Self::CertificateStatus | Self::InboxEvents | Self::MediaContent | Self::MediaLock | Self::Notification
             | Self::PageOutline | Self::PageRevision | Self::PageTree | Self::Specification => document.guard(Derived).audit(&[]),
         }
     }

@@ -35,6 +35,7 @@ impl PolicyKind for GeoipFiltering {
         caller: CallerUse::UsesAddress,
     };
     const CHECKS: &'static [Check<Self::Config>] = &[];
+    const NEEDS_GEOIP_DATABASE: bool = true;
     type Config = GeoipFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

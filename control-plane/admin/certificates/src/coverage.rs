@@ -1,0 +1,154 @@
+//! Warns when sharding tags separate an API from the certificates of its hosts.
+
+use std::collections::BTreeSet;
+
+use tidegate_control_admin_apis::{claims::claims_of, isolation::RouteIndex};
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule};
+use tidegate_model::{
+    Kind, Notice, NoticeCode,
+    certificate::{Certificate, covers},
+    tags::fold,
+};
+use tidegate_state::{
+    Collection as _, EnvironmentId, Op, StateReader,
+    derived::DerivedIndex as _,
+    op::{Deploy, PutDocument},
+    query,
+};
+
+use crate::{
+    deployed::{has_certificates, is_written, owned_by, parse_object, puts},
+    hosts::{host_of, is_named_by, overlapping},
+    stored::{CERTIFICATES, read_spec},
+};
+
+/// The write rule that compares the tags of APIs and certificates. It moves no key: that is the decision of its owner.
+pub struct TagCoverage;
+
+impl WriteRule for TagCoverage {
+    fn runs_in_dry_run(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        let ops = &write.prepared.ops;
+        let written = puts(ops)
+            .map(|put| read_spec(&put.record))
+            .collect::<Result<_, _>>()?;
+        let check = Check {
+            state: write.state,
+            ops,
+            written,
+        };
+        for op in ops {
+            let (kind, id, messages) = match op {
+                Op::Deploy(op) => (Kind::Api, op.api_id.as_str(), check.deployment(op)?),
+                Op::PutDocument(op) if op.kind == CERTIFICATES.kind => (
+                    Kind::Certificate,
+                    op.record.id.as_str(),
+                    check.certificate(op)?,
+                ),
+                _ => continue,
+            };
+            for message in messages {
+                write.notices.add(
+                    kind,
+                    id,
+                    Notice::new(NoticeCode::CertificateTags, "tags", message),
+                );
+            }
+        }
+        Ok(())
+    }
+}
+
+struct Check<'a> {
+    state: &'a dyn StateReader,
+    ops: &'a [Op],
+    written: Vec<Certificate>,
+}
+
+impl Check<'_> {
+    fn deployment(&self, op: &Deploy) -> Result<Vec<String>, AdminError> {
+        let (environment, mut messages) = (&op.environment, Vec::new());
+        if op.tags.is_empty()
+            || (self.written.is_empty() && !has_certificates(self.state, environment)?)
+        {
+            return Ok(messages);
+        }
+        let claims = claims_of(&parse_object(op)?.definition);
+        let mut hosts = BTreeSet::from_iter(claims.iter().filter_map(host_of).map(str::to_owned));
+        for record in owned_by(self.state, environment, &op.api_id)? {
+            hosts.extend(read_spec(&record)?.hosts);
+        }
+        for host in hosts {
+            messages.extend(self.uncovered(environment, &host, &op.tags)?);
+        }
+        Ok(messages)
+    }
+
+    fn certificate(&self, put: &PutDocument) -> Result<Vec<String>, AdminError> {
+        let (environment, spec, mut messages) =
+            (&put.environment, read_spec(&put.record)?, Vec::new());
+        // A new certificate of the environment takes nothing from an API, and a write may create hundreds.
+        let before = CERTIFICATES
+            .get(self.state, environment, &put.record.id)?
+            .map(|it| read_spec(&it.value))
+            .transpose()?;
+        let mut served = BTreeSet::new();
+        if let Some(api) = &spec.api {
+            served.extend(
+                spec.hosts
+                    .iter()
+                    .map(|host| (api.to_string(), host.clone())),
+            );
+        }
+        if before.is_some_and(|before| before.tags != spec.tags) {
+            let index = RouteIndex::of(self.state, environment)?;
+            let claims = index.deployed().flat_map(|(routes, _)| &routes.claims);
+            let named =
+                claims.filter(|claim| spec.hosts.iter().any(|name| is_named_by(claim, name)));
+            served.extend(
+                named.filter_map(|claim| Some((claim.api_id.clone(), host_of(claim)?.to_owned()))),
+            );
+        }
+        for (api, host) in served {
+            if !self
+                .ops
+                .iter()
+                .any(|op| matches!(op, Op::Deploy(op) if op.api_id.as_str() == api))
+                && let Some(live) = query::live(self.state, environment, "api", &api)?
+            {
+                messages.extend(self.uncovered(environment, &host, &live.value.tags)?);
+            }
+        }
+        Ok(messages)
+    }
+
+    /// Returns the warning if `host` has certificates after the write, and none of them has one of an API's `tags`.
+    fn uncovered(
+        &self,
+        environment: &EnvironmentId,
+        host: &str,
+        tags: &[String],
+    ) -> Result<Option<String>, AdminError> {
+        let mut stored = overlapping(self.state, environment, host)?;
+        stored.retain(|record| !is_written(self.ops, &record.id));
+        let stored = stored
+            .iter()
+            .map(read_spec)
+            .collect::<Result<Vec<_>, _>>()?;
+        let written = self.written.iter().filter(|spec| {
+            spec.hosts
+                .iter()
+                .any(|name| covers(name, host) || covers(host, name))
+        });
+        let all = Vec::from_iter(stored.iter().chain(written));
+        let covered =
+            BTreeSet::from_iter(all.iter().flat_map(|spec| &spec.tags).map(|tag| fold(tag)));
+        let missing = tags
+            .iter()
+            .find(|tag| !all.is_empty() && !covered.contains(&fold(tag)));
+        Ok(missing.map(|tag| format!("the API at {host} has the tag {tag}, but its certificate does not: handshakes fail on edges that have only this tag")))
+    }
+}

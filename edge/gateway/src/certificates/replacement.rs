@@ -1,0 +1,128 @@
+//! Decides what the listeners get when a certificate of the view changes. A chain that works outlasts one that does not.
+
+use std::{ops::Range, sync::Arc};
+
+use rustls::sign::CertifiedKey;
+use tidegate_certificate::{CLOCK_SKEW_MS, Chain, ChainProblem, KeyPair};
+use tidegate_edge_transport::tls::{HostEntries, HostEntry};
+use tidegate_model::certificate::{CertificateObject, Material};
+
+use super::object::{LoadError, Loaded};
+use crate::certificate_expiry::Expiry;
+
+/// Returns what replaces `previous`, and the error to report.
+pub(super) fn replace(
+    object: &CertificateObject,
+    previous: Loaded,
+    new: Result<(KeyPair, Option<Expiry>), LoadError>,
+    now_ms: u64,
+) -> (Loaded, Option<LoadError>) {
+    // Another team may by now have the hosts that the object has given up.
+    let mut kept = Vec::from_iter(previous.entries.iter().filter_map(
+        |(host, entry)| match &**entry {
+            HostEntry::Certificate { key, valid_ms, .. }
+                if object.all_hosts().any(|own| own == host) =>
+            {
+                Some((host, Arc::clone(key), valid_ms.clone()))
+            }
+            _ => None,
+        },
+    ));
+    let (expiry, error) = match new {
+        Err(error) => (previous.expiry, Some(error)),
+        Ok((pair, expiry)) => {
+            kept.retain(|(_, _, valid_ms)| valid_ms.contains(&now_ms));
+            let (valid_ms, problem) = check(
+                object,
+                &pair.certified,
+                kept.first().map(|(_, key, _)| &**key),
+                now_ms,
+            );
+            if problem.is_none() {
+                kept.clear();
+            }
+            let (expiry, cause) = match kept.is_empty() {
+                // The control plane reports the chains that it can read.
+                true => (
+                    expiry,
+                    problem
+                        .filter(|_| is_secret(object))
+                        .map(|it| it.to_string()),
+                ),
+                false => (
+                    previous.expiry,
+                    problem.map(|it| format!("{it}; the previous certificate stays in use")),
+                ),
+            };
+            // While a certificate for further hosts is ordered, the previous one serves those that it can.
+            let hosts = Vec::from_iter(object.all_hosts().filter(|host| pair.covers(host)));
+            let key = Arc::new(pair.certified);
+            kept.extend(
+                hosts
+                    .into_iter()
+                    .map(|host| (host, Arc::clone(&key), valid_ms.clone())),
+            );
+            (
+                expiry,
+                cause.map(|cause| LoadError::invalid("certificate", &cause)),
+            )
+        }
+    };
+    let mut entries = challenge_apis(object);
+    entries.extend(kept.into_iter().map(|(host, key, valid_ms)| {
+        let is_fallback = object.fallback_hosts.contains(host);
+        (
+            host.clone(),
+            Arc::new(HostEntry::Certificate {
+                key,
+                valid_ms,
+                is_fallback,
+            }),
+        )
+    }));
+    (Loaded { entries, expiry }, error)
+}
+
+/// Returns when clients accept a chain, and why they do not now.
+fn check(
+    object: &CertificateObject,
+    new: &CertifiedKey,
+    replaced: Option<&CertifiedKey>,
+    now_ms: u64,
+) -> (Range<u64>, Option<ChainProblem>) {
+    let Some(chain) = Chain::parse(&new.cert) else {
+        return (Range::default(), None);
+    };
+    let replaced = replaced.and_then(|key| Chain::parse(&key.cert));
+    let (validity, problem) = (chain.validity(), chain.problem(replaced.as_ref(), now_ms));
+    let fatal = problem.filter(|problem| problem.is_fatal());
+    if let Some(problem) = problem.filter(|_| fatal.is_none() && is_secret(object)) {
+        tracing::warn!(certificate = object.name, %problem, "clients may reject a certificate");
+    }
+    match fatal {
+        None | Some(ChainProblem::NotYetValid) => (
+            validity.starts_ms.saturating_sub(CLOCK_SKEW_MS)..validity.expires_ms,
+            fatal,
+        ),
+        Some(_) => (Range::default(), fatal),
+    }
+}
+
+/// These exist even if the secret does not, because the first challenge precedes it.
+fn challenge_apis(object: &CertificateObject) -> HostEntries {
+    // An object of an older release lists none.
+    let own = object.api.iter().filter(|_| is_secret(object));
+    let ids = Vec::from_iter(own.chain(&object.challenge_apis).map(ToString::to_string));
+    if ids.is_empty() {
+        return Vec::new();
+    }
+    let entry = Arc::new(HostEntry::ChallengeApis(ids));
+    object
+        .all_hosts()
+        .map(|host| (host.clone(), Arc::clone(&entry)))
+        .collect()
+}
+
+fn is_secret(object: &CertificateObject) -> bool {
+    matches!(object.material, Material::Secret { .. })
+}
