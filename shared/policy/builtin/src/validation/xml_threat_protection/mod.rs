@@ -4,6 +4,7 @@ mod config;
 mod entities;
 mod policy;
 mod scan;
+mod syntax;
 #[cfg(test)]
 mod tests;
 

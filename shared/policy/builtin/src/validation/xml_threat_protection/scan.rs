@@ -4,7 +4,10 @@ use quick_xml::events::{BytesStart, Event};
 use quick_xml::reader::Reader;
 use thiserror::Error;
 
-use super::entities::{Entities, is_declared, references};
+use super::{
+    entities::{Entities, is_declared, own_length, references},
+    syntax::{Syntax, is_character},
+};
 
 /// Structural limits for XML text; lengths are in characters.
 #[derive(Clone, Copy, Debug)]
@@ -70,13 +73,19 @@ fn within(value: usize, limit: usize, threat: Threat) -> Result<(), Threat> {
     if value <= limit { Ok(()) } else { Err(threat) }
 }
 
+fn well_formed(holds: bool) -> Result<(), Threat> {
+    holds.then_some(()).ok_or(Threat::Malformed)
+}
+
 impl Limits {
     /// Checks one document.
     pub(super) fn check(&self, text: &str) -> Result<(), Threat> {
         within(text.chars().count(), self.length, Threat::Length)?;
+        well_formed(text.chars().all(is_character))?;
         let mut reader = Reader::from_str(text);
         let mut scanner = Scanner {
             limits: self,
+            syntax: Syntax::default(),
             children: Vec::new(),
             elements: 0,
             has_root: false,
@@ -96,6 +105,7 @@ impl Limits {
 
 struct Scanner<'w> {
     limits: &'w Limits,
+    syntax: Syntax,
     /// Elements seen so far in each open element.
     children: Vec<usize>,
     elements: usize,
@@ -108,6 +118,7 @@ struct Scanner<'w> {
 
 impl Scanner<'_> {
     fn handle_event(&mut self, event: &Event<'_>) -> Result<(), Threat> {
+        well_formed(self.syntax.allows(event))?;
         match event {
             Event::Start(start) => self.open(start),
             Event::Empty(start) => {
@@ -129,11 +140,12 @@ impl Scanner<'_> {
                 if self.children.is_empty() {
                     return Err(Threat::Malformed);
                 }
-                self.add_text(1)?;
-                if is_declared(name) {
-                    self.expand(name)?;
-                }
-                Ok(())
+                let length = if is_declared(name) {
+                    self.expand(name)?
+                } else {
+                    1
+                };
+                self.add_text(length)
             }
             Event::DocType(declaration) => {
                 if self.has_doctype || self.has_root {
@@ -164,15 +176,19 @@ impl Scanner<'_> {
         for (index, attribute) in start.attributes().enumerate() {
             within(index + 1, self.limits.attributes, Threat::Attributes)?;
             let attribute = attribute.map_err(|_error| Threat::Malformed)?;
-            let length = attribute.value.chars().count();
+            well_formed(
+                self.syntax
+                    .allows_attribute(attribute.key.0, &attribute.value),
+            )?;
+            let mut length = own_length(&attribute.value);
+            for name in references(&attribute.value) {
+                length = length.saturating_add(self.expand(name)?);
+            }
             within(
                 length,
                 self.limits.attribute_length,
                 Threat::AttributeLength,
             )?;
-            for name in references(&attribute.value) {
-                self.expand(name)?;
-            }
         }
         Ok(())
     }
@@ -186,7 +202,7 @@ impl Scanner<'_> {
 
     /// Adjacent text, references and CDATA sections count as one text node.
     fn add_text(&mut self, length: usize) -> Result<(), Threat> {
-        self.text_length += length;
+        self.text_length = self.text_length.saturating_add(length);
         within(
             self.text_length,
             self.limits.text_length,
@@ -194,11 +210,13 @@ impl Scanner<'_> {
         )
     }
 
-    fn expand(&mut self, name: &str) -> Result<(), Threat> {
+    /// Counts a reference, and returns the length of its text.
+    fn expand(&mut self, name: &str) -> Result<usize, Threat> {
         let cost = self.entities.cost(name)?;
         self.expanded = self.expanded.saturating_add(cost.count);
         within(cost.depth, self.limits.entity_depth, Threat::EntityDepth)?;
-        within(self.expanded, self.limits.entities, Threat::Entities)
+        within(self.expanded, self.limits.entities, Threat::Entities)?;
+        Ok(cost.length)
     }
 
     fn finish(self) -> Result<(), Threat> {

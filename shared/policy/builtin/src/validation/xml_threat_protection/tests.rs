@@ -64,10 +64,25 @@ fn each_limit_has_its_key() {
         ("<a b='' c='' d=''/>", Some("MAX_ATTRIBUTES")),
         ("<a b='1234'/>", Some("MAX_ATTRIBUTE_VALUE_LENGTH")),
         ("<a><b/><b/><b/><b/></a>", Some("MAX_CHILD_ELEMENTS")),
+        ("<a b='&lt;&#65;c'/>", None),
+        (
+            "<!DOCTYPE a [<!ENTITY x '12'>]><a b='&x;&x;'/>",
+            Some("MAX_ATTRIBUTE_VALUE_LENGTH"),
+        ),
+        (
+            "<!DOCTYPE a [<!ENTITY x '123'><!ENTITY y '&x;&x;7'>]><a>&y;</a>",
+            Some("MAX_TEXT_VALUE_LENGTH"),
+        ),
         ("<a>1234567</a>", Some("MAX_TEXT_VALUE_LENGTH")),
         ("<a>1234<![CDATA[567]]></a>", Some("MAX_TEXT_VALUE_LENGTH")),
-        ("<a>&x;&x;&x;&x;</a>", Some("MAX_ENTITIES")),
-        ("<a b='&x;'>&x;&x;&x;</a>", Some("MAX_ENTITIES")),
+        (
+            "<!DOCTYPE a [<!ENTITY x ''>]><a>&x;&x;&x;&x;</a>",
+            Some("MAX_ENTITIES"),
+        ),
+        (
+            "<!DOCTYPE a [<!ENTITY x ''>]><a b='&x;'>&x;&x;&x;</a>",
+            Some("MAX_ENTITIES"),
+        ),
     ] {
         let expected = expected.map(|key| format!("XML_THREAT_{key}"));
         assert_eq!(xml_key(&configuration, body), expected, "{body}");
@@ -87,6 +102,7 @@ fn entities_are_counted_as_if_they_were_expanded() {
         ),
         ("<!ENTITY z '&z;'>", Some("XML_THREAT_MAX_ENTITY_DEPTH")),
         ("<!ENTITY % p 'x'>", Some("XML_THREAT_DETECTED")),
+        ("<!ENTITY z '&#60;b/>'>", Some("XML_THREAT_DETECTED")),
         ("<!ENTITY z>", Some("XML_THREAT_DETECTED")),
     ] {
         let found = xml_key(&configuration, &document(declarations));
@@ -113,7 +129,7 @@ fn rejects_external_entities_unless_allowed() {
     let allowed = json!({"allowExternalEntities": true});
     for body in [
         "<!DOCTYPE a [<!ENTITY x SYSTEM 'file:///etc/passwd'>]><a>&x;</a>",
-        "<!DOCTYPE a SYSTEM 'http://example.org/a.dtd'><a/>",
+        "<!DOCTYPE a SYSTEM 'http://example.org/a.dtd'><a>&x;</a>",
         "<!DOCTYPE a PUBLIC 'a' 'http://example.org/a.dtd' []><a/>",
     ] {
         assert_eq!(
@@ -136,12 +152,33 @@ fn rejects_malformed_xml() {
         "<a/>x",
         "<a b='1' b='2'/>",
         "</a>",
+        "<1/>",
+        "<a 1=''/>",
+        "<a b='<'/>",
+        "<a b='&'/>",
+        "<a>&none;</a>",
+        "<a>&#1;</a>",
+        "<a>\0</a>",
+        "<a>]]></a>",
+        "<a><!-- -- --></a>",
+        "<a><?xml version='1.0'?></a>",
     ] {
         assert_eq!(
             xml_key(&json!({}), body).as_deref(),
             Some("XML_THREAT_DETECTED"),
             "{body}"
         );
+    }
+}
+
+#[test]
+fn accepts_unusual_but_well_formed_xml() {
+    for body in [
+        "\u{feff}<?xml version='1.0'?><é:a/>",
+        "<?xml version='1.1'?><a>&#1;</a>",
+        "<?p i?><!-- - --><a b='>&amp;&#x1F600;'>]]&gt;</a>",
+    ] {
+        assert_eq!(xml_key(&json!({}), body), None, "{body}");
     }
 }
 
