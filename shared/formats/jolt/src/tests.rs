@@ -359,6 +359,28 @@ fn functions_return_result_or_none() {
 }
 
 #[test]
+fn functions_tell_null_missing_single_and_listed_values_apart() {
+    for (call, input, expected) in [
+        ("=isPresent(@(1,v))", json!({"v": null}), Some("null")),
+        ("=isPresent(@(1,v))", json!({}), None),
+        ("=toList(@(1,v))", json!({"v": null}), None),
+        ("=squashNulls(@(1,v))", json!({"v": null}), None),
+        ("=doubleSum(@(1,v))", json!({"v": ["a"]}), Some("0.0")),
+        ("=sort(@(1,v))", json!({"v": 1}), Some("1")),
+        ("=squashDuplicates(@(1,v))", json!({"v": 1}), Some("1")),
+        (
+            "=split(',',@(1,v))",
+            json!({"v": ["a,b", 1]}),
+            Some(r#"[["a","b"],1]"#),
+        ),
+    ] {
+        let output = apply("modify-overwrite-beta", &json!({"out": call}), &input).unwrap();
+        let result = output.get("out").map(Value::to_string);
+        assert_eq!(result.as_deref(), expected, "{call} of {input}");
+    }
+}
+
+#[test]
 fn rejects_invalid_spec_with_path() {
     for (specification, path) in [
         (json!("x"), ""),

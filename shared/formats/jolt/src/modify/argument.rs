@@ -78,11 +78,11 @@ impl Expression {
                 for argument in arguments {
                     match argument {
                         Argument::Constant(value) => values.push(Cow::Borrowed(value)),
-                        // A missing value is passed as null.
-                        Argument::Lookup(transpose) => {
-                            let found = transpose.value(context).unwrap_or(&Value::Null);
-                            values.push(Cow::Borrowed(found));
-                        }
+                        // One of several arguments is passed as null if it is missing.
+                        Argument::Lookup(transpose) => match transpose.value(context) {
+                            None if arguments.len() == 1 => {}
+                            found => values.push(Cow::Borrowed(found.unwrap_or(&Value::Null))),
+                        },
                     }
                 }
                 function.call(&values, budget)

@@ -213,20 +213,45 @@ fn join(arguments: &Arguments<'_>, budget: &mut Budget) -> Result<Option<Value>,
     Ok(Some(text.into()))
 }
 
-/// Splits at a regular expression, as Java does: empty texts at the end are left out.
+/// Splits a text, or each text of a list, at a regular expression.
 fn split(arguments: &Arguments<'_>) -> Option<Value> {
-    let [separator, text] = arguments else {
+    let [separator, value] = arguments else {
         return None;
     };
-    let (separator, text) = (separator.as_str()?, text.as_str()?);
+    let separator = separator.as_str()?;
     let is_plain = !separator.contains(|char| r"\.+*?()|[]{}^$".contains(char));
-    let mut pieces: Vec<&str> = if is_plain && !separator.is_empty() {
-        text.split(separator).collect()
+    let regex = if is_plain && !separator.is_empty() {
+        None
     } else {
         let size = 1 << 18;
-        let mut regex = regex::RegexBuilder::new(separator);
-        let regex: Regex = regex.size_limit(size).build().ok()?;
-        regex.split(text).collect()
+        Some(
+            regex::RegexBuilder::new(separator)
+                .size_limit(size)
+                .build()
+                .ok()?,
+        )
+    };
+    let pieces = |value: &Value| {
+        value
+            .as_str()
+            .map(|text| split_text(text, separator, regex.as_ref()))
+    };
+    match &**value {
+        Value::Array(items) => Some(
+            items
+                .iter()
+                .map(|item| pieces(item).unwrap_or_else(|| item.clone()))
+                .collect(),
+        ),
+        value => pieces(value),
+    }
+}
+
+/// As in Java, empty texts at the end are left out.
+fn split_text(text: &str, separator: &str, regex: Option<&Regex>) -> Value {
+    let mut pieces: Vec<&str> = match regex {
+        Some(regex) => regex.split(text).collect(),
+        None => text.split(separator).collect(),
     };
     // An empty match at the start yields no piece.
     if separator.is_empty() && pieces.first() == Some(&"") {
@@ -235,7 +260,7 @@ fn split(arguments: &Arguments<'_>) -> Option<Value> {
     while pieces.len() > 1 && pieces.last() == Some(&"") {
         pieces.pop();
     }
-    Some(pieces.into_iter().map(Value::from).collect())
+    pieces.into_iter().map(Value::from).collect()
 }
 
 fn substring(arguments: &Arguments<'_>) -> Option<Value> {
@@ -323,7 +348,7 @@ fn noop(_arguments: &Arguments<'_>) -> Option<Value> {
 }
 
 fn is_present(arguments: &Arguments<'_>) -> Option<Value> {
-    not_null(arguments)
+    arguments.first().map(|value| Value::clone(value))
 }
 
 fn not_null(arguments: &Arguments<'_>) -> Option<Value> {
@@ -359,7 +384,7 @@ fn squash(arguments: &Arguments<'_>, is_deep: bool) -> Option<Value> {
         }
     }
     match arguments {
-        [one] => Some(squashed(one, is_deep)),
+        [one] if !one.is_null() => Some(squashed(one, is_deep)),
         _ => None,
     }
 }

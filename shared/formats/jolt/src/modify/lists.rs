@@ -19,6 +19,14 @@ fn elements<'a>(arguments: &'a Arguments<'_>) -> Option<Vec<&'a Value>> {
     }
 }
 
+/// Returns the only argument, unless it is a list or null.
+fn single(arguments: &Arguments<'_>) -> Option<Value> {
+    match arguments {
+        [one] if !one.is_array() && !one.is_null() => Some(Value::clone(one)),
+        _ => None,
+    }
+}
+
 pub(super) fn first(arguments: &Arguments<'_>) -> Option<Value> {
     elements(arguments)?.first().map(|value| (*value).clone())
 }
@@ -45,12 +53,16 @@ pub(super) fn element_at(arguments: &Arguments<'_>) -> Option<Value> {
 pub(super) fn to_list(arguments: &Arguments<'_>) -> Option<Value> {
     match arguments {
         [] => None,
+        [one] if one.is_null() => None,
         arguments => Some(operands(arguments).into_iter().cloned().collect()),
     }
 }
 
 /// Sorts numbers numerically and strings lexicographically. A mixed list is left unchanged.
 pub(super) fn sort(arguments: &Arguments<'_>) -> Option<Value> {
+    if let Some(value) = single(arguments) {
+        return Some(value);
+    }
     let mut values: Vec<Value> = elements(arguments)?.into_iter().cloned().collect();
     let are_numbers = values.iter().all(Value::is_number);
     if !are_numbers && !values.iter().all(Value::is_string) {
@@ -72,9 +84,12 @@ pub(super) fn squash_duplicates(arguments: &Arguments<'_>) -> Option<Value> {
         return None;
     };
     let mut seen = HashSet::new();
-    let items = one.as_array()?.iter();
+    let Some(items) = one.as_array() else {
+        return single(arguments);
+    };
     Some(
         items
+            .iter()
             .filter(|item| seen.insert((*item).clone()))
             .cloned()
             .collect(),

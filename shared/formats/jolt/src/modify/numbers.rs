@@ -86,7 +86,9 @@ pub(super) fn integer_sum(arguments: &Arguments<'_>) -> Option<Value> {
 }
 
 pub(super) fn double_sum(arguments: &Arguments<'_>) -> Option<Value> {
-    from_double(operands(arguments).into_iter().filter_map(double).sum())
+    // `sum` of nothing is -0.0.
+    let numbers = operands(arguments).into_iter().filter_map(double);
+    from_double(numbers.fold(0.0, |sum, number| sum + number))
 }
 
 /// Returns the two operands of a subtraction or division, which may also be a list of two.

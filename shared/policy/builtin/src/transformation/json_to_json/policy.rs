@@ -177,7 +177,7 @@ fn failure(cause: String) -> Outcome {
     Outcome::fail(
         Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
             .with_key(FAILURE_KEY)
-            .with_message("Unable to apply JSON to JSON transformation")
+            .with_message("Unable to apply JOLT transformation to payload")
             .with_cause(cause),
     )
 }
