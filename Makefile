@@ -86,10 +86,13 @@ else
 	@cargo xtask report
 endif
 
-peers: setup build ## Run the tests with slow third-party programs: Kafka clients' own suites, grpcurl, the Collector, Envoy, oauth2-proxy, Artemis, Keycloak, OpenSearch, Spectral, llama.cpp and the MCP conformance suite; check rustdoc
+peers: setup build ## Run the tests with slow third-party programs: Kafka clients' own suites, grpcurl, the Collector, Envoy, oauth2-proxy, Artemis, Keycloak, OpenSearch, Spectral, Gravitee, llama.cpp and the MCP conformance suite; check rustdoc
 	grpcurl=$$(sh deploy/setup-from-conda.sh grpcurl) && collector=$$(sh deploy/setup-collector.sh) && \
 		spectral=$$(sh deploy/setup-spectral.sh) && PATH="$${grpcurl%/*}:$${collector%/*}:$$PATH" SPECTRAL=$$spectral \
 		$(step) peers $(run_tests) --tests --profile peers --run-ignored only --test-threads 2 --status-level pass
+	$(step) 'test the comparison' python3 -B -m unittest discover --quiet --start-directory compatibility-tests
+	@$(call fetch,gravitee)
+	$(step) 'compare with Gravitee' sh compatibility-tests/run.sh
 	$(step) 'check the benchmark of decisions' cargo check --locked --manifest-path benches/decisions/Cargo.toml
 	RUSTDOCFLAGS="-D warnings" $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
 	@cargo xtask report
