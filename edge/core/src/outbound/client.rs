@@ -157,6 +157,7 @@ impl PooledClient {
         options.wait_max = call.timeout - call.timeout / 4;
         options.read_timeout = call.timeout;
         options.idle_timeout = call.timeout;
+        options.tolerates_duplicates = call.tolerates_duplicates;
         if call.is_http2 {
             options.version = UpstreamVersion::Http2;
         }

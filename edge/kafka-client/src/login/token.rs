@@ -211,6 +211,7 @@ impl TokenRequest {
             options: Arc::new(CallOptions {
                 timeout: Duration::from_secs(5),
                 response_bytes_max: RESPONSE_BYTES_MAX,
+                tolerates_duplicates: true,
                 ..CallOptions::default()
             }),
         };

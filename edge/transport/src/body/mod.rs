@@ -7,6 +7,7 @@ mod error;
 mod http2;
 mod memory;
 mod observed;
+mod recorded;
 mod stream;
 mod with_trailers;
 
@@ -16,6 +17,7 @@ pub use self::{
     http2::Http2Body,
     memory::STREAM_BUFFER_BYTES,
     observed::{BodyEnd, BodyObserver, ObservedBody},
+    recorded::RecordedBody,
     stream::Body,
 };
 pub(crate) use self::{

@@ -130,20 +130,6 @@ impl Body {
         matches!(self, Body::Empty | Body::Full(_))
     }
 
-    /// Returns a copy of the body if it is replayable.
-    pub(crate) fn replay(&self) -> Option<Body> {
-        match self {
-            Body::Empty => Some(Body::Empty),
-            Body::Full(bytes) => Some(Body::Full(bytes.clone())),
-            Body::Client(_)
-            | Body::Upstream(_)
-            | Body::Http2(_)
-            | Body::Observed(_)
-            | Body::Encoded(_)
-            | Body::Stream(_) => None,
-        }
-    }
-
     /// Drives the request upload that an upstream response body may still own, without reading the
     /// response.
     pub(crate) fn poll_progress(&mut self, cx: &mut Context<'_>) {

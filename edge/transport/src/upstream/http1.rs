@@ -13,6 +13,7 @@ use tidegate_policy::Headers;
 use tidegate_policy::budget::{Permit, Resource};
 
 use super::pool::{LeasedConnection, Pool};
+use super::repeat::{KeptBody, tolerates_duplicate};
 use super::{TimeoutPhase, UpstreamError, UpstreamReply};
 use crate::body::{BULK_FRAME_BYTES_MIN, Body, BodyError, SHORT_BYTES_MAX, STREAM_BUFFER_BYTES};
 use crate::expectation::Expectation;
@@ -47,30 +48,33 @@ struct Failure {
 /// Sends a request, on a pooled connection if there is one.
 ///
 /// The upstream may close a pooled connection while the request is in transit. The request is then
-/// retried once on a new connection, if it is replayable and cannot take effect twice (RFC 9110
+/// retried once on a new connection, if its body was kept and it cannot take effect twice (RFC 9110
 /// §9.2.2, RFC 9112 §9.3.1). An upstream that does not support `Expect` gets the request again
 /// without it (RFC 9110 §10.1.1).
 pub(super) async fn send(
     pool: &Rc<Pool>,
     leased: Option<LeasedConnection>,
     parts: &RequestParts,
-    body: Body,
+    mut body: Body,
 ) -> Result<UpstreamReply, UpstreamError> {
     let leased = match leased.or_else(|| pool.lease_idle()) {
         Some(leased) => leased,
         None => pool.lease(true).await?,
     };
-    let is_reused = leased.is_reused;
-    let copy = if is_reused { body.replay() } else { None };
+    let is_repeatable = tolerates_duplicate(pool, parts);
+    let copy = if leased.is_reused {
+        KeptBody::of(&mut body, parts, is_repeatable, pool)
+    } else {
+        None
+    };
     let failure = match exchange(leased, parts, body).await {
         Ok(reply) => return Ok(reply),
         Err(failure) => failure,
     };
     let is_connection_loss = matches!(failure.error, UpstreamError::Io(_) | UpstreamError::Closed);
-    let is_retryable = parts.method.is_idempotent()
-        || failure.is_unsent
-        || pool.target.options().tolerates_duplicates;
+    let is_retryable = is_repeatable || failure.is_unsent;
     let copy = copy.filter(|_| is_connection_loss && failure.no_response_bytes && is_retryable);
+    let copy = copy.and_then(KeptBody::into_body);
     match copy.or(failure.unread_body.map(|body| *body)) {
         Some(body) => {
             // Boxed: retries are rare, and would double the size of every exchange's future.

@@ -24,6 +24,7 @@ use super::{
     http2_memory::{connection_window, counted},
     limit::ConnectionPermit,
     pool::{LeasedConnection, Pool},
+    repeat::{KeptBody, tolerates_duplicate},
 };
 use crate::{
     body::{Body, BodyError, Http2Body, Sender},
@@ -62,6 +63,7 @@ struct Http2Connection {
     sender: SendRequest<Body>,
     streams: Rc<Cell<usize>>,
     last_used: Rc<Cell<Instant>>,
+    has_responded: Rc<Cell<bool>>,
 }
 
 /// Guard that counts one active stream of a connection.
@@ -114,26 +116,44 @@ enum Ready {
 ///
 /// A connection may close between selection and sending, and an upstream that is shutting down
 /// refuses streams that it has not processed. In both cases the request had no effect and is
-/// retried once on another connection.
+/// retried once on another connection. So is a request that the upstream may get twice, if a
+/// reused connection is lost before the response.
 pub(super) async fn send(
     pool: &Rc<Pool>,
     parts: RequestParts,
-    body: Body,
+    mut body: Body,
 ) -> Result<UpstreamReply, UpstreamError> {
     let connection = match ready(pool).await? {
         Ready::Http2(connection) => connection,
         Ready::Http1(leased) => return http1::send(pool, leased, &parts, body).await,
     };
-    let copy = body.replay().map(|body| (parts.clone(), body));
+    let (is_reused, streams) = (
+        connection.has_responded.get(),
+        Rc::clone(&connection.streams),
+    );
+    let is_repeatable = is_reused && tolerates_duplicate(pool, &parts);
+    // GOAWAY, with which an upstream closes a kept connection, lets a request of any method be repeated.
+    let records = is_repeatable || (is_reused && !body.is_long_stream());
+    let copy = KeptBody::of(&mut body, &parts, records, pool).map(|body| (parts.clone(), body));
     let request = translate(pool, parts, body)?;
     let failure = match exchange(pool, connection, request).await {
         Ok(reply) => return Ok(reply),
         Err(failure) => failure,
     };
+    let is_lost = is_connection_loss(&failure.error);
+    if is_lost {
+        // Its task may not have ended yet.
+        pool.http2
+            .open
+            .borrow_mut()
+            .retain(|other| !Rc::ptr_eq(&other.streams, &streams));
+    }
     let retry = match (failure.unsent, copy) {
         (Some(request), _) => *request,
-        (None, Some((parts, body))) if is_unprocessed(&failure.error) => {
-            translate(pool, parts, body)?
+        (None, Some((parts, body)))
+            if is_unprocessed(&failure.error) || (is_lost && is_repeatable) =>
+        {
+            translate(pool, parts, body.into_body().ok_or(failure.error)?)?
         }
         _ => return Err(failure.error),
     };
@@ -160,6 +180,15 @@ fn is_unprocessed(error: &UpstreamError) -> bool {
             cause.is_reset() && cause.reason() == Some(h2::Reason::REFUSED_STREAM);
         cause.is_remote() && (is_stream_rejected || cause.is_go_away())
     })
+}
+
+/// Whether the whole connection has ended, and not only this stream.
+fn is_connection_loss(error: &UpstreamError) -> bool {
+    let UpstreamError::Http2(error) = error else {
+        return false;
+    };
+    error.is_canceled()
+        || std::error::Error::source(error).is_some_and(<dyn std::error::Error>::is::<io::Error>)
 }
 
 struct Failure {
@@ -212,6 +241,7 @@ async fn exchange(
             });
         }
     };
+    connection.has_responded.set(true);
     let idle_timeout = options.idle_timeout;
     let mut response = response.map(|incoming| {
         if incoming.is_end_stream() {
@@ -399,6 +429,7 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
     let connection = Http2Connection {
         sender,
         streams: Rc::default(),
+        has_responded: Rc::default(),
         last_used: Rc::new(Cell::new(Instant::now())),
     };
     pool.http2.open.borrow_mut().push(connection.clone());

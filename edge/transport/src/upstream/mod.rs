@@ -13,6 +13,7 @@ mod metrics;
 mod pool;
 mod proxy;
 mod renewal;
+mod repeat;
 mod reply;
 mod resolve;
 mod stores;

@@ -366,6 +366,139 @@ fn a_post_on_a_connection_that_dies_is_not_sent_twice() {
     });
 }
 
+/// Echoes bodies. The first connection closes when its request number `fatal` has arrived.
+async fn closing_upstream(version: UpstreamVersion, fatal: usize) -> SocketAddr {
+    upstream(move |number, mut stream| async move {
+        let served = if number == 0 { fatal } else { usize::MAX };
+        if version == UpstreamVersion::Http2 {
+            return echo_http2(stream, served).await;
+        }
+        for request in 0..=served {
+            let mut body = Vec::new();
+            read_request(&mut stream).await;
+            while !body.ends_with(b"\r\n\r\n") {
+                if stream.read_buf(&mut body).await.unwrap_or(0) == 0 {
+                    return;
+                }
+            }
+            let head = format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n", body.len());
+            if request < served {
+                stream
+                    .write_all(&[head.as_bytes(), &body].concat())
+                    .await
+                    .unwrap();
+            }
+        }
+    })
+    .await
+}
+
+async fn echo_http2(stream: tokio::net::TcpStream, served: usize) {
+    let mut connection = h2::server::handshake(stream).await.unwrap();
+    for number in 0..=served {
+        let Some(Ok((request, mut respond))) = connection.accept().await else {
+            return;
+        };
+        let (mut body, mut content) = (request.into_body(), Vec::new());
+        while let Some(Ok(data)) = tokio::select! {
+            data = body.data() => data,
+            _ = connection.accept() => None,
+        } {
+            body.flow_control().release_capacity(data.len()).unwrap();
+            content.extend_from_slice(&data);
+        }
+        if number < served {
+            let mut sender = respond
+                .send_response(http::Response::new(()), false)
+                .unwrap();
+            sender.send_data(content.into(), true).unwrap();
+        }
+    }
+}
+
+/// Streams `length` times `x`, and returns how many come back.
+async fn upload(
+    pools: &UpstreamPools,
+    target: &Arc<UpstreamTarget>,
+    method: Method,
+    length: usize,
+) -> Option<usize> {
+    let frames = [1, length - 1].map(|length| Ok(Frame::data(Bytes::from("x".repeat(length)))));
+    let body = Body::stream(StreamBody::new(futures::stream::iter(frames)));
+    let reply = pools
+        .send(target, request(method).map(|_| body))
+        .await
+        .ok()?;
+    let echo = reply.response.body.collect(1 << 20).await.unwrap();
+    Some(String::from_utf8_lossy(&echo).matches('x').count())
+}
+
+#[test]
+fn a_short_stream_is_repeated_if_a_reused_connection_closes_and_a_duplicate_is_harmless() {
+    for version in [UpstreamVersion::Http1, UpstreamVersion::Http2] {
+        for (method, length, earlier, tolerates_duplicates, is_repeated) in [
+            (Method::PUT, 2, 1, false, true),
+            (Method::PUT, 65_536, 1, false, true),
+            (Method::PUT, 65_537, 1, false, false),
+            (Method::PUT, 2, 0, false, false),
+            (Method::POST, 2, 1, false, false),
+            (Method::POST, 2, 1, true, true),
+        ] {
+            run(async {
+                let options = TargetOptions {
+                    version,
+                    tolerates_duplicates,
+                    read_timeout: TEST_TIMEOUT,
+                    ..options(closing_upstream(version, earlier).await)
+                };
+                let (pools, target) = (
+                    UpstreamPools::new(1),
+                    UpstreamTarget::intern(options).unwrap(),
+                );
+                for _ in 0..earlier {
+                    assert_eq!(upload(&pools, &target, Method::PUT, 2).await, Some(2));
+                }
+                let echoed = upload(&pools, &target, method.clone(), length).await;
+                assert_eq!(
+                    echoed,
+                    is_repeated.then_some(length),
+                    "{version:?} {method} after {earlier}"
+                );
+            });
+        }
+    }
+}
+
+#[test]
+fn a_short_streamed_post_is_repeated_if_a_reused_http2_connection_has_not_processed_it() {
+    run(async {
+        let address = upstream(|_, stream| async move {
+            let mut connection = h2::server::handshake(stream).await.unwrap();
+            let mut requests = Vec::new();
+            while let Some(Ok((request, mut respond))) = connection.accept().await {
+                if requests.len() == 1 {
+                    respond.send_reset(h2::Reason::REFUSED_STREAM);
+                } else {
+                    respond
+                        .send_response(http::Response::new(()), true)
+                        .unwrap();
+                }
+                requests.push(request);
+            }
+        });
+        let mut options = options(address.await);
+        (options.version, options.read_timeout) = (UpstreamVersion::Http2, TEST_TIMEOUT);
+        let (pools, target) = (
+            UpstreamPools::new(1),
+            UpstreamTarget::intern(options).unwrap(),
+        );
+        for _ in 0..2 {
+            let post = request(Method::POST).map(|_| Body::stream(Body::full("hi")));
+            pools.send(&target, post).await.unwrap();
+        }
+    });
+}
+
 #[test]
 fn retries_only_unprocessed_http2_requests() {
     for (reason, is_repeated) in [

@@ -49,6 +49,7 @@ pub struct OutboundCall {
 
 /// How a call is sent. Compiled with the configuration: the calls of an API with equal options share connections.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[expect(clippy::struct_excessive_bools, reason = "independent options")]
 pub struct CallOptions {
     /// Timeout for name lookup, connection and handshake.
     pub connect_timeout: Duration,
@@ -62,6 +63,9 @@ pub struct CallOptions {
     pub use_system_proxy: bool,
     /// Whether the call uses HTTP/2, as gRPC does. The trailers of its response are then added to the headers.
     pub is_http2: bool,
+    /// Whether the peer may get the call twice, whatever its method. It is then repeated if a reused connection closes
+    /// without a response.
+    pub tolerates_duplicates: bool,
     /// Whether the TLS peer's name is verified; leave it on.
     pub verify_peer: bool,
     /// PEM certificates trusted besides the system's.
@@ -77,6 +81,7 @@ impl Default for CallOptions {
             redirects_max: 0,
             use_system_proxy: false,
             is_http2: false,
+            tolerates_duplicates: false,
             verify_peer: true,
             trusted_certificates: None,
         }

@@ -7,8 +7,8 @@ use std::{
 };
 
 use tidegate_edge_core::{clock::now_ms, outcome::Outcome};
+use tidegate_edge_transport::body::RecordedBody;
 
-use super::recorded_body::RecordedBody;
 use crate::{
     endpoint::{CompiledEndpoint, Ejector},
     exchange::outcome::Class,

@@ -6,7 +6,6 @@ mod body_limit;
 mod classify;
 mod ejection;
 pub(super) mod failover;
-mod recorded_body;
 mod redirect;
 mod request_head;
 mod transfer;

@@ -5,12 +5,14 @@ use std::{net::IpAddr, rc::Rc, time::Duration};
 use http::{HeaderMap, HeaderValue};
 use http_body::Body as _;
 use tidegate_edge_messages::StreamFailure;
-use tidegate_edge_transport::{body::Body, message::InterimResponses, upstream::UpgradedIo};
+use tidegate_edge_transport::{
+    body::{Body, RecordedBody},
+    message::InterimResponses,
+    upstream::UpgradedIo,
+};
 use tidegate_policy::{Exchange, ExchangeResponse, Failure, Headers, RequestStream, Services};
 
-use super::{
-    balancing::Balancing, body_limit::limited, ejection::AwaitedCall, recorded_body::RecordedBody,
-};
+use super::{balancing::Balancing, body_limit::limited, ejection::AwaitedCall};
 use crate::{
     analytics::Capture,
     endpoint::Destination,

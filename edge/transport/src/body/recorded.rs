@@ -12,17 +12,18 @@ use std::{
 use bytes::Bytes;
 use http::HeaderMap;
 use http_body::{Frame, SizeHint};
-use tidegate_edge_transport::body::{Body, BodyError};
 use tidegate_policy::{
     RequestStream,
     budget::{ApiShares, Permit, Resource, UNCOUNTED_BYTES_MAX},
 };
 
+use super::{Body, BodyError};
+
 /// After this time without a frame, an endpoint may have given up on the client.
 const STALL: Duration = Duration::from_secs(1);
 
 /// Dropping it frees the copy, and the last attempt reads on.
-pub(super) struct RecordedBody {
+pub struct RecordedBody {
     source: Rc<RefCell<Source>>,
     /// `None` once the body has outgrown its limit or its API's memory.
     copy: RefCell<Option<Recording>>,
@@ -30,7 +31,7 @@ pub(super) struct RecordedBody {
     last_read: Cell<Instant>,
     waits_for_client: Cell<bool>,
     /// Whether the client's body has failed, which makes the response fail too.
-    pub(super) has_failed: Rc<Cell<bool>>,
+    pub has_failed: Rc<Cell<bool>>,
 }
 
 #[derive(Default)]
@@ -71,8 +72,15 @@ impl Recording {
     }
 }
 
+impl std::fmt::Debug for RecordedBody {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("RecordedBody")
+    }
+}
+
 impl RecordedBody {
-    pub(super) fn new(body: Body, bytes_max: u64, shares: &ApiShares) -> Rc<Self> {
+    /// Keeps up to `bytes_max` of what attempts read of `body`.
+    pub fn new(body: Body, bytes_max: u64, shares: &ApiShares) -> Rc<Self> {
         Rc::new(Self {
             source: Rc::new(RefCell::new(Source {
                 body,
@@ -94,17 +102,17 @@ impl RecordedBody {
     }
 
     /// Returns the time since the last frame, and whether the client may send more.
-    pub(super) fn idle(&self) -> (Duration, bool) {
+    pub fn idle(&self) -> (Duration, bool) {
         (self.last_read.get().elapsed(), self.waits_for_client.get())
     }
 
     /// Whether the attempt has waited long for the client.
-    pub(super) fn is_stalled(&self) -> bool {
+    pub fn is_stalled(&self) -> bool {
         self.waits_for_client.get() && self.last_read.get().elapsed() >= STALL
     }
 
     /// Returns the whole body for a new attempt, and makes that of the previous one fail. `None` if a part is lost.
-    pub(super) fn restart(self: &Rc<Self>) -> Option<Body> {
+    pub fn restart(self: &Rc<Self>) -> Option<Body> {
         let (mut source, mut copy) = (self.source.borrow_mut(), self.copy.borrow_mut());
         let copy = copy.as_mut().filter(|_| !self.has_failed.get())?;
         if !copy.current.is_empty() {
@@ -198,6 +206,8 @@ impl http_body::Body for Reader {
     fn size_hint(&self) -> SizeHint {
         let copied: usize = self.chunks.as_slice().iter().map(Bytes::len).sum();
         let left = self.source.borrow().body.size_hint().exact();
+        // HTTP/1 carries trailers only after a body of unknown length.
+        let left = left.filter(|_| self.trailers.is_none());
         left.map_or_else(SizeHint::default, |left| {
             SizeHint::with_exact(left + copied as u64)
         })
