@@ -140,7 +140,12 @@ fn add_rules(
                 .collect(),
             lock: Arc::clone(&lock),
         });
-        GroupRules::compile(group, ejector, &format!("endpointGroups[{position}]"))
+        GroupRules::compile(
+            group,
+            groups,
+            ejector,
+            &format!("endpointGroups[{position}]"),
+        )
     });
     endpoints.rules = rules.collect::<Result<_, _>>()?;
     endpoints.needs_exchange = true;

@@ -19,6 +19,7 @@ use super::{
     compiled::{CompiledEndpoint, SelectedEndpoint},
     rules::{Caller, GroupRules, RuledGroup},
     split::Split,
+    sticky::GroupChoice,
 };
 
 /// The target of a name; endpoints take precedence over groups.
@@ -121,7 +122,11 @@ impl Endpoints {
             return Some(Destination::of(endpoint, None));
         };
         let (group, endpoint) = match (position, &self.split) {
-            (None, Some(split)) => self.choose_in_split(split, caller, random)?,
+            (None, Some(split)) => {
+                let (mut group, endpoint) = self.choose_in_split(split, caller, random)?;
+                group.choice = GroupChoice::Weighted;
+                (group, endpoint)
+            }
             _ => {
                 let group = self.ruled(position.unwrap_or(0))?;
                 let preferred = group.preferred(caller, random);
@@ -193,6 +198,10 @@ impl Endpoints {
         Some(RuledGroup {
             group: self.groups.get(position)?,
             rules: self.rules.get(position)?,
+            choice: match self.split {
+                Some(_) => GroupChoice::Named,
+                None => GroupChoice::Unsplit,
+            },
         })
     }
 

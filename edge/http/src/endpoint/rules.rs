@@ -17,7 +17,7 @@ use super::{
     blueprint::HttpEndpointFactory,
     compiled::{CompiledEndpoint, InFlight, SelectedEndpoint},
     ejector::Ejector,
-    sticky::StickyCookie,
+    sticky::{GroupChoice, StickyCookie},
 };
 
 pub(super) type Group = CompiledGroup<HttpEndpointFactory>;
@@ -71,6 +71,7 @@ pub(super) struct GroupRules {
 impl GroupRules {
     pub(super) fn compile(
         group: &EndpointGroup,
+        all: &[EndpointGroup],
         ejector: Option<Ejector>,
         path: &str,
     ) -> Result<Self, BuildError> {
@@ -84,7 +85,7 @@ impl GroupRules {
             cookie: options
                 .sticky_session
                 .as_ref()
-                .map(|sticky| StickyCookie::new(sticky, &group.name)),
+                .map(|sticky| StickyCookie::new(sticky, &group.name, all)),
             counts_requests: group.load_balancer == LoadBalancer::LeastRequest,
             ejector: ejector.map(Arc::new),
         })
@@ -96,6 +97,7 @@ impl GroupRules {
 pub struct RuledGroup<'e> {
     pub(super) group: &'e Group,
     pub(super) rules: &'e GroupRules,
+    pub(super) choice: GroupChoice,
 }
 
 impl<'e> RuledGroup<'e> {
@@ -133,7 +135,7 @@ impl<'e> RuledGroup<'e> {
             .rules
             .cookie
             .as_ref()?
-            .session(&caller.exchange.request)?;
+            .shared_session(&caller.exchange.request)?;
         let has_session = |endpoint: &Arc<CompiledEndpoint>| stable_hash(&endpoint.name) == session;
         self.preferred(caller, random).filter(|endpoint| {
             has_session(endpoint) || self.group.endpoints().iter().any(has_session)
@@ -169,15 +171,15 @@ impl<'e> RuledGroup<'e> {
         self.rules.ejector.as_ref()
     }
 
-    /// Returns the `Set-Cookie` value that keeps the client on `endpoint`, if it needs one.
-    pub(crate) fn cookie(
+    /// Returns the `Set-Cookie` values that the client needs to stay on `endpoint`.
+    pub(crate) fn cookies(
         self,
         endpoint: &CompiledEndpoint,
         exchange: &Exchange,
-    ) -> Option<HeaderValue> {
-        self.rules
-            .cookie
-            .as_ref()?
-            .for_endpoint(&endpoint.name, &exchange.request)
+    ) -> Vec<HeaderValue> {
+        let cookie = self.rules.cookie.as_ref();
+        cookie.map_or_else(Vec::new, |cookie| {
+            cookie.for_endpoint(&endpoint.name, self.choice, &exchange.request)
+        })
     }
 }

@@ -131,6 +131,52 @@ fn a_cookie_keeps_its_endpoint_on_every_edge() {
 }
 
 #[test]
+fn a_client_keeps_its_endpoint_in_each_group_and_its_group_in_the_split() {
+    let upstreams = ["a", "b", "c", "d"].map(Upstream::echo);
+    let [mut definition, mut other] = [&upstreams[..2], &upstreams[2..]]
+        .map(|half| balanced(json!({"stickySession": {}}), &urls(half)));
+    let mut other = other["endpointGroups"][0].take();
+    other["name"] = json!("other");
+    other["endpoints"][0]["name"] = json!("c");
+    other["endpoints"][1]["name"] = json!("d");
+    definition["endpointGroups"]
+        .as_array_mut()
+        .unwrap()
+        .push(other);
+    let rules = ["default", "other"]
+        .map(|group| json!({"pattern": format!("/{group}"), "url": format!("{group}:/")}));
+    definition["flows"] =
+        json!([{"request": [{"policy": "dynamic-routing", "configuration": {"rules": rules}}]}]);
+    for split in [
+        Value::Null,
+        json!({"groups": [{"name": "default"}, {"name": "other"}]}),
+    ] {
+        definition["trafficSplit"] = split;
+        let edge = Edge::serving(vec![definition.clone()]);
+        let (mut jar, mut first) = (BTreeMap::<String, String>::new(), BTreeMap::new());
+        for path in ["/shop/", "/shop/other", "/shop/", "/shop/default"].repeat(4) {
+            let sent = Vec::from_iter(jar.iter().map(|(name, value)| format!("{name}={value}")));
+            let response = get(edge.address, path, &[("cookie", &sent.join("; "))]);
+            for cookie in response
+                .head
+                .lines()
+                .filter_map(|line| line.strip_prefix("set-cookie: "))
+            {
+                assert!(!first.contains_key(path), "{path}: {cookie}");
+                let mut parts = cookie.split(['=', ';']).map(str::to_owned);
+                jar.extend(parts.next().zip(parts.next()));
+            }
+            let upstream = response.header("x-upstream").unwrap().to_owned();
+            assert_eq!(
+                *first.entry(path).or_insert_with(|| upstream.clone()),
+                upstream
+            );
+        }
+        assert_eq!(jar.len(), 3, "{jar:?}");
+    }
+}
+
+#[test]
 fn least_request_counts_a_response_until_its_body_ends() {
     let (slow, fast) = (ManualUpstream::bind(), Upstream::echo("fast"));
     let mut definition = balanced(json!({"type": "least-request"}), &[slow.url(), fast.url()]);
