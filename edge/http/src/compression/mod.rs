@@ -2,6 +2,10 @@
 
 mod accept;
 mod encoder;
+mod entity_tag;
 mod response;
 
-pub(crate) use self::response::compress;
+pub(crate) use self::{
+    entity_tag::{repeat_held_tag, restore_tags},
+    response::compress,
+};

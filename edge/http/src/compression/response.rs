@@ -11,7 +11,7 @@ use http_body::Body as _;
 use tidegate_edge_transport::{body::Body, message::Response};
 use tidegate_policy::{Compression, ExchangeRequest, Headers, budget::ApiShares};
 
-use super::{accept::Accepted, encoder::Encoder};
+use super::{accept::Accepted, encoder::Encoder, entity_tag::compressed_tag};
 use crate::coding::is_encoded;
 
 /// Headers that hold a digest of the encoded content, which compression would make wrong (RFC 9530).
@@ -74,7 +74,7 @@ pub(crate) fn compress(
     headers.set(CONTENT_ENCODING, HeaderValue::from_static(coding.name()));
     headers.discard(&CONTENT_LENGTH);
     headers.discard(&ACCEPT_RANGES);
-    if let Some(weak) = weakened_etag(headers) {
+    if let Some(weak) = compressed_tag(headers) {
         headers.set(ETAG, weak);
     }
     true
@@ -118,7 +118,7 @@ fn add_vary(headers: &mut Headers) {
     }
 }
 
-/// Returns the weak form of a strong `ETag`, which promises equal bytes (§8.8.3).
+/// Returns the weak form of a strong `ETag`, which a client has from an edge of 0.2.0.
 fn weakened_etag(headers: &Headers) -> Option<HeaderValue> {
     let strong = headers.find(&ETAG).filter(|tag| !tag.starts_with(b"W/"))?;
     HeaderValue::from_bytes(&[b"W/", strong].concat()).ok()

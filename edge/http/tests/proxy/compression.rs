@@ -113,7 +113,7 @@ fn a_body_arrives_whole_in_each_coding_with_a_head_that_describes_it() {
         let expected = [
             Some(coding),
             Some("Accept-Encoding"),
-            Some("W/\"1\""),
+            Some("W/\"1-tidegate\""),
             None,
             None,
         ];
@@ -191,13 +191,41 @@ fn what_must_not_be_compressed_is_sent_as_it_is() {
 }
 
 #[test]
+fn preconditions_reach_the_endpoint_with_its_own_tags() {
+    let upstream = Upstream::echo("a");
+    let edge = edge(&upstream.url());
+    let compressed = r#"W/"1-tidegate""#;
+    for (headers, expected) in [
+        (&[("if-match", compressed)][..], r#""1""#),
+        (&[("if-none-match", compressed)], r#""1""#),
+        (
+            &[("if-match", r#"W/"0",W/"a,b-tidegate", "2-tidegate""#)],
+            r#"W/"0", "a,b", "2""#,
+        ),
+        (&[("if-match", "W/1-tidegate")], "1"),
+        (&[("if-match", r#"W/"1""#)], r#"W/"1""#),
+        (
+            &[("if-match", compressed), ("range", "bytes=1-")],
+            compressed,
+        ),
+        (&[("if-range", compressed)], compressed),
+    ] {
+        let echo = crate::client::send(edge.address, "PUT", "/", headers, "").body;
+        assert!(
+            echo.contains(&format!("{}: {expected}\r\n", headers[0].0)),
+            "{echo}"
+        );
+    }
+}
+
+#[test]
 fn not_modified_repeats_the_validator_that_the_client_has() {
     let upstream = upstream(
         "304 Not Modified\r\netag: \"1\"\r\nvary: accept-encoding",
         2000,
     );
     let edge = edge(&upstream.url());
-    for tag in ["W/\"1\"", "\"1\""] {
+    for tag in ["W/\"1-tidegate\"", "W/\"1\"", "\"1\""] {
         let (head, _) = request(
             &edge,
             "GET",

@@ -16,6 +16,7 @@ use tidegate_expression::{Text, Value};
 use tidegate_policy::{Exchange, Failure, Headers};
 
 use crate::{
+    compression::restore_tags,
     endpoint::{CompiledEndpoint, Destination},
     exchange::failures::invalid_uri,
 };
@@ -56,6 +57,7 @@ pub(super) fn build_head(
     {
         headers.set(HOST, host);
     }
+    restore_tags(&mut headers);
     apply_endpoint_headers(&mut headers, &destination.endpoint);
     Ok(RequestParts {
         method,

@@ -6,7 +6,7 @@ use tidegate_policy::Failure;
 
 use super::state::RequestPipeline;
 use crate::{
-    compression::compress,
+    compression::{compress, repeat_held_tag},
     cors::CorsRequest,
     error_response,
     exchange::{client::CLIENT_IDENTIFIER, transaction_ids::TransactionIds},
@@ -95,7 +95,8 @@ impl RequestPipeline<'_> {
         }
         let own = own.into_map();
         for name in own.keys() {
-            if name.as_str().starts_with("content-") || response.contains_key(name) {
+            let is_replaced = name != http::header::SET_COOKIE && response.contains_key(name);
+            if is_replaced || name.as_str().starts_with("content-") {
                 continue;
             }
             for value in own.get_all(name) {
@@ -173,6 +174,9 @@ impl RequestPipeline<'_> {
             headers,
             body,
         });
+        if response.status == StatusCode::NOT_MODIFIED {
+            repeat_held_tag(&self.exchange.request.headers, &mut response.headers);
+        }
         if let Some(settings) = info.compression.take()
             && !compress(&settings, &self.exchange.request, &mut response, shares)
         {
