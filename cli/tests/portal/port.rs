@@ -83,6 +83,7 @@ fn the_own_port_has_no_admin_api() -> anyhow::Result<()> {
     let new = r#"{"name": "without a CSRF token"}"#;
     assert_eq!(own.status(applications, &["--json", new])?, 403);
     assert_eq!(rest.status(APIS, &[])?, 401);
+    check_cookie_is_no_token(&rest)?;
 
     let terms = system.write("terms.txt", "the terms")?;
     let hash = admin.ok(&format!("media upload {terms}"))?;
@@ -91,6 +92,33 @@ fn the_own_port_has_no_admin_api() -> anyhow::Result<()> {
     assert!(own.send(&file, &[])?.ends_with("the terms"));
     assert_eq!(own.status(&file, &["-X", "DELETE", "-H", &bearer])?, 405);
     assert_eq!(own.status(media, &["-H", &bearer])?, 404);
+
+    let login = json!({"token": token}).to_string();
+    assert_eq!(own.status("/auth/login", &["--json", &login])?, 200);
+    check_cookie_is_no_token(&rest)
+}
+
+fn check_cookie_is_no_token(rest: &Client<'_>) -> anyhow::Result<()> {
+    let jar = fs::read_to_string(rest.folder.join("jar"))?;
+    let (_, value) = jar
+        .lines()
+        .find_map(|line| line.split_once("__Host-portal-session\t"))
+        .context("the cookie")?;
+    assert!(
+        value.starts_with("tdg_"),
+        "edges recognise the cookie by this"
+    );
+    for [option, text] in [
+        ["-H", "Authorization: Bearer "],
+        ["-b", "__Host-tidegate-session="],
+    ] {
+        assert_eq!(
+            rest.status(APIS, &[option, &format!("{text}{value}")])?,
+            401
+        );
+    }
+    let login = json!({"token": value}).to_string();
+    assert_eq!(rest.status("/auth/login", &["--json", &login])?, 401);
     Ok(())
 }
 

@@ -6,9 +6,10 @@ use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header, request::Part
 use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_wire::problem::Problem;
 
-use crate::response::internal;
+use crate::{response::internal, sealed_session};
 
 /// Name of the cookie with the session token. The prefix stops other hosts of the domain from setting it.
+/// Edges remove the cookies of all listeners by their names, so they must know a new one.
 pub(super) const SESSION: &str = "__Host-tidegate-session";
 const CSRF_HEADER: HeaderName = HeaderName::from_static("x-xsrf-token");
 const CSRF_CONTEXT: &str = "tidegate rest csrf token v1";
@@ -55,9 +56,10 @@ pub(super) fn csrf_token(session_token: &str) -> blake3::Hash {
 
 /// Returns the token in the session cookie. Rejects a write that lacks the session's CSRF token.
 pub(crate) fn session_token(request: &Parts) -> Result<Option<String>, Problem> {
-    let Some(token) = read(&request.headers, SESSION) else {
+    let Some(value) = read(&request.headers, SESSION) else {
         return Ok(None);
     };
+    let token = sealed_session::open(request, &value).unwrap_or(value);
     let sent = request.headers.get(CSRF_HEADER);
     let sent = sent.and_then(|value| blake3::Hash::from_hex(value).ok());
     // Hashes are compared in constant time.

@@ -1,4 +1,4 @@
-//! Private keys sealed under the cluster key (AES-256-GCM-SIV, RFC 8452), so that a copy of the
+//! Private keys and portal sessions, sealed under the cluster key (AES-256-GCM-SIV, RFC 8452), so that a copy of the
 //! state, the log or a backup does not reveal them.
 
 use std::sync::Arc;
@@ -15,6 +15,7 @@ const CONTEXT: &[u8] = b"tidegate/sealed-keys/v1";
 /// Purposes, used as associated data so that a key cannot be opened as another kind.
 const AUTHORITY: &[u8] = b"certificate authority";
 const SIGNER: &[u8] = b"manifest signer";
+const PORTAL_SESSION: &[u8] = b"portal session";
 
 /// Seals keys under a secret derived from the cluster key.
 pub struct SealedKeys {
@@ -40,6 +41,19 @@ impl SealedKeys {
         Ok(Self {
             key: LessSafeKey::new(key),
         })
+    }
+
+    /// Seals the token of a session on the portal's port.
+    ///
+    /// # Errors
+    /// Fails if the system's random source does.
+    pub fn seal_portal_session(&self, token: &str) -> Result<Bytes, KeyError> {
+        self.seal(PORTAL_SESSION, token.into())
+    }
+
+    /// Returns the token, if a node of this cluster has sealed it.
+    pub fn open_portal_session(&self, sealed: &[u8]) -> Option<String> {
+        String::from_utf8(self.open(PORTAL_SESSION, sealed).ok()?).ok()
     }
 
     /// Seals `key` and prefixes the nonce.

@@ -10,7 +10,7 @@ use axum::{
     response::{IntoResponse as _, Redirect, Response},
     routing::get,
 };
-use http::{Uri, header, uri::Authority};
+use http::{header, request::Parts, uri::Authority};
 use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::admin::v1::Session;
 use tidegate_wire::{
@@ -37,8 +37,9 @@ pub fn on_loopback(router: Router, port: u16, admin_token: PathBuf) -> Router {
         .layer(middleware::from_fn_with_state(prefix, adapt))
 }
 
-async fn log_in(State(admin_token): State<PathBuf>, uri: Uri) -> Result<Response, Rejection> {
-    let ticket = uri
+async fn log_in(State(admin_token): State<PathBuf>, request: Parts) -> Result<Response, Rejection> {
+    let ticket = request
+        .uri
         .query()
         .and_then(|query| blake3::Hash::from_hex(query.strip_prefix("ticket=")?).ok());
     let token = tokio::fs::read_to_string(admin_token).await.ok();
@@ -54,6 +55,7 @@ async fn log_in(State(admin_token): State<PathBuf>, uri: Uri) -> Result<Response
     };
     let mut response = Redirect::to("/console/").into_response();
     set_session(
+        &request,
         &mut response,
         &Session {
             token: token.trim().to_owned(),

@@ -75,7 +75,7 @@ pub(super) async fn complete(
     };
     let mut logins = LoginServiceClient::new(client(admin, &request, None)?);
     let session = logins.complete_oidc_login(completion).await?.into_inner();
-    set_session(&mut response, &session)?;
+    set_session(&request, &mut response, &session)?;
     cookies::clear(&mut response, PENDING)?;
     Ok(response)
 }

@@ -24,6 +24,7 @@ use crate::{
     cookies,
     input::{self, RequestPart, discard, invalid_field},
     response::{self, ApiResponse as _, Entity, Found},
+    sealed_session,
     timestamp::Timestamp,
 };
 
@@ -131,13 +132,15 @@ async fn describe(
 
 /// Sets the session cookie, to expire with the session.
 pub(super) fn set_session(
+    request: &Parts,
     response: &mut Response,
     session: &proto::Session,
 ) -> Result<(), Problem> {
     let left = Timestamp::unless_zero(session.expires_ms)
         .map(|expiry| Duration::seconds(expiry.seconds_left()));
     let lifetime = left.map_or(COOKIE_LIFETIME_MAX, |left| left.min(COOKIE_LIFETIME_MAX));
-    cookies::set(response, cookies::SESSION, &session.token, lifetime)
+    let value = sealed_session::cookie_value(request, &session.token)?;
+    cookies::set(response, cookies::SESSION, &value, lifetime)
 }
 
 async fn methods(State(admin): State<AdminApi>, request: Parts) -> Result<Response, Rejection> {
@@ -174,6 +177,7 @@ async fn login(
     };
     let (mut response, expires_ms) = describe(admin, &request, Some(&token)).await?;
     set_session(
+        &request,
         &mut response,
         &proto::Session {
             token,

@@ -1,9 +1,9 @@
 //! The routes below `/portal`, and those of the port that serves nothing else.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{
-    Router,
+    Extension, Router,
     extract::{Request, State},
     middleware::{self, Next},
     response::{Redirect, Response},
@@ -13,7 +13,7 @@ use http::{Method, header};
 
 use super::{applications, catalogue, keys, pages, subscriptions, usage};
 use crate::{
-    AdminApi, ConsoleFiles, Origins, RouterError, browser, console, media_files,
+    AdminApi, ConsoleFiles, Origins, RouterError, SessionSealer, browser, console, media_files,
     operation::Operation,
     router::{add_operation, allow_origins, not_allowed, protect, unknown_path},
 };
@@ -70,6 +70,7 @@ fn operations() -> Result<Vec<Operation>, RouterError> {
 /// As [`portal`].
 pub fn portal_port(
     admin: &AdminApi,
+    sealer: Arc<dyn SessionSealer>,
     files: ConsoleFiles,
     origins: Option<&Origins>,
 ) -> Result<Router, RouterError> {
@@ -80,7 +81,9 @@ pub fn portal_port(
     let router = protect(router, None)
         .merge(media_files(admin.clone()))
         .merge(portal(admin, files, origins)?);
-    Ok(browser::with_portal_cookies(router))
+    Ok(browser::with_portal_cookies(
+        router.layer(Extension(sealer)),
+    ))
 }
 
 /// The screens of an environment have the same paths as its REST resources. A browser that opens one gets the screen.

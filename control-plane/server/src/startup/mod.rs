@@ -3,6 +3,7 @@
 mod consensus;
 mod credentials;
 mod lifecycle;
+mod portal_sessions;
 mod services;
 
 pub(crate) use self::{

@@ -12,7 +12,7 @@ use tidegate_control_analytics::{Analytics, ingest_service};
 use tidegate_control_auth::{
     AuthService, Authenticator, EdgeAccess,
     join::JoinEndpoint,
-    keys::{PropertyKeys, SigningKeys},
+    keys::{PropertyKeys, SealedKeys, SigningKeys},
 };
 use tidegate_control_distribution::{
     edges::{EdgeDirectory, LastSeenTracker},
@@ -28,7 +28,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 use tonic::service::Routes;
 
-use super::{credentials::Trust, lifecycle::Node};
+use super::{credentials::Trust, lifecycle::Node, portal_sessions::PortalSessions};
 use crate::{admin::AdminParts, health, ports::RestListeners};
 
 const CONSOLE: ConsoleFiles =
@@ -151,7 +151,11 @@ impl Node {
             .map_or(CONSOLE, ConsoleFiles::Folder);
         if let Some(listener) = listeners.portal {
             let admin = tidegate_rest::AdminApi::new(services());
-            let router = tidegate_rest::portal_port(&admin, files.clone(), origins)?;
+            let sessions = Arc::new(PortalSessions {
+                consensus: self.consensus.clone(),
+                keys: SealedKeys::new(&*self.trust.cluster.key)?,
+            });
+            let router = tidegate_rest::portal_port(&admin, sessions, files.clone(), origins)?;
             let tls = self.trust.tls.config_without_client_auth();
             let serving = tidegate_rest::serve(listener, Some(tls), router, drain.clone());
             self.tasks.spawn("portal", serving);
