@@ -262,6 +262,7 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
         return Err(ConfigError::Missing("trusted-proxies"));
     }
 
+    let console_apis = raw.console_apis.iter().flat_map(|ids| ids.split(','));
     Ok(Forwarding {
         trusted: trusted
             .transpose()
@@ -271,6 +272,7 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
             .endpoint_ids()
             .parse()
             .map_err(invalid_setting("endpoint-ids"))?,
+        console_apis: console_apis.map(|id| id.trim().to_owned()).collect(),
     })
 }
 

@@ -177,6 +177,9 @@ settings! {
         /// `keep`.
         #[arg(long, env = "TIDEGATE_ENDPOINT_IDS", value_name = "MODE")]
         endpoint_ids: String = "override".into();
+        /// IDs of the APIs whose endpoint is the console or the portal, comma-separated. No other API gets their cookies.
+        #[arg(long, env = "TIDEGATE_CONSOLE_APIS", value_name = "IDS")]
+        console_apis: String => [List];
         /// Timeout from a request to its response head, such as `30s`; `0s` for no limit.
         #[arg(long, env = "TIDEGATE_REQUEST_TIMEOUT", value_name = "DURATION")]
         request_timeout: String = time(GatewaySettings::default().request_timeout.unwrap_or_default());

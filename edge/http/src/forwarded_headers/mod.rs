@@ -3,6 +3,7 @@
 
 mod assertions;
 mod client;
+mod console_cookies;
 mod fields;
 mod lookalikes;
 mod settings;

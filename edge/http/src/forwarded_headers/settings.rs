@@ -20,6 +20,8 @@ pub struct Forwarding {
     pub fields: Box<[ForwardedField]>,
     /// How to treat IDs in endpoints' responses.
     pub endpoint_ids: EndpointIds,
+    /// IDs of the APIs that get the cookies of the console and the portal.
+    pub console_apis: Box<[String]>,
 }
 
 /// How to treat request and transaction IDs in an endpoint's response.
