@@ -64,6 +64,7 @@ fn forge(signer: &dyn Signer) -> PublishedView {
         bytes: tree.bytes(),
         prev_root: EMPTY_ROOT,
         min_edge_level: 1,
+        session_key_version: 0,
         issued_ms: 0,
         key_id: signer.key_id().to_owned(),
     };

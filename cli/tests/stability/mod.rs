@@ -8,4 +8,5 @@ mod level_6;
 mod protobuf;
 mod record;
 mod record_level_6;
+mod sessions;
 mod stored;

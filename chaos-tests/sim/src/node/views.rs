@@ -202,7 +202,7 @@ async fn publish(world: World, views: Arc<Views>, consensus: Consensus) {
         let index = views.index();
         let cluster = query::cluster(&views.state).expect("in-memory reads cannot fail");
         let epoch = cluster.map_or(1, |cluster| cluster.value.epoch);
-        let unpublished = views.trees.lock().unpublished(index, epoch);
+        let unpublished = views.trees.lock().unpublished(index, epoch, 0);
         for view in unpublished {
             let txn = manifest(&world, &view, epoch, index);
             // After an unknown outcome, the next round publishes the newest content.
@@ -226,6 +226,7 @@ fn manifest(world: &World, view: &Unpublished, epoch: u64, index: u64) -> Txn {
         bytes: view.tree.bytes(),
         prev_root: view.previous_root,
         min_edge_level: 1,
+        session_key_version: 0,
         issued_ms: world.trace.now_ms(),
         key_id: signer.key_id().to_owned(),
     };

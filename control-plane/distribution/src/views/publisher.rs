@@ -10,7 +10,7 @@ use futures::{StreamExt as _, stream};
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_state::{
-    ClusterRecord, EnvironmentId, Precondition, Reply, Resource, ResourceKind, Txn,
+    ClusterRecord, EnvironmentId, Precondition, Reply, Resource, ResourceKind, Txn, level,
     op::{Op, PublishView},
     query,
 };
@@ -104,7 +104,8 @@ impl Publisher {
                 return false;
             }
         };
-        let (index, unpublished) = views.unpublished(cluster.value.epoch);
+        let (index, unpublished) =
+            views.unpublished(cluster.value.epoch, session_key_version(&cluster.value));
         if unpublished.is_empty() {
             return true;
         }
@@ -139,6 +140,10 @@ impl Publisher {
         };
         self.tracer.as_ref().and_then(start).unwrap_or_default()
     }
+}
+
+fn session_key_version(cluster: &ClusterRecord) -> u32 {
+    u32::from(cluster.feature_level >= level::SESSION_KEYS)
 }
 
 /// Returns false if the view must be retried.
@@ -185,6 +190,7 @@ async fn publish(
         bytes: view.tree.bytes(),
         prev_root: view.previous_root,
         min_edge_level: FEATURE_LEVEL_WRITTEN,
+        session_key_version: session_key_version(cluster),
         issued_ms: time_ms,
         key_id: signer.key_id().to_owned(),
     };

@@ -169,11 +169,18 @@ impl Views {
         self.inner.lock().trees.newest(view_id)
     }
 
-    pub(super) fn unpublished(&self, epoch: u64) -> (u64, Vec<Unpublished>) {
+    pub(super) fn unpublished(
+        &self,
+        epoch: u64,
+        session_key_version: u32,
+    ) -> (u64, Vec<Unpublished>) {
         // Read before locking: waiters take the lock while they borrow the index.
         let index = self.index();
         let inner = self.inner.lock();
-        (index, inner.trees.unpublished(index, epoch))
+        (
+            index,
+            inner.trees.unpublished(index, epoch, session_key_version),
+        )
     }
 
     pub(super) fn replace(&self, index: u64, trees: ViewTrees) {

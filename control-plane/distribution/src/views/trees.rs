@@ -12,7 +12,7 @@ use std::{
 use tidegate_model::{TagError, TagSelector};
 use tidegate_state::{EnvironmentId, LiveChange, ReadError, ViewRecord, query};
 use tidegate_sync::{edge::Position, node::PublishedView};
-use tidegate_view::{Hash, SignedManifest, ViewTree};
+use tidegate_view::{Hash, Manifest, SignedManifest, ViewTree};
 
 /// Published versions retained per view. An edge that has one of them gets a plain delta.
 pub(super) const PUBLISHED_MAX: usize = 64;
@@ -113,6 +113,8 @@ pub struct TrackedView {
     /// Content at each index since the last published one; never empty.
     versions: VecDeque<(u64, ViewTree)>,
     published: VecDeque<Arc<PublishedView>>,
+    /// That of the latest published manifest.
+    session_key_version: u32,
 }
 
 impl TrackedView {
@@ -135,6 +137,7 @@ impl TrackedView {
             tree,
             built_at: index,
             published: VecDeque::new(),
+            session_key_version: 0,
         })
     }
 
@@ -249,6 +252,8 @@ impl TrackedView {
             },
             tree,
         });
+        self.session_key_version =
+            Manifest::decode(&manifest.manifest).map_or(0, |decoded| decoded.session_key_version);
         self.published.push_back(Arc::clone(&published));
         if self.published.len() > PUBLISHED_MAX {
             self.published.pop_front();
@@ -312,17 +317,23 @@ impl ViewTrees {
         self.views.keys()
     }
 
-    /// Returns the views whose content at `index` is not published in `epoch`. After disaster
-    /// recovery, edges accept nothing from an older epoch.
+    /// Returns the views whose content at `index` is not published in `epoch` with this session key. After
+    /// disaster recovery, edges accept nothing from an older epoch.
     ///
     /// Content after `index` belongs to a log entry that is still being applied.
-    pub fn unpublished(&self, index: u64, epoch: u64) -> Vec<Unpublished> {
+    pub fn unpublished(
+        &self,
+        index: u64,
+        epoch: u64,
+        session_key_version: u32,
+    ) -> Vec<Unpublished> {
         let content = self.views.iter().filter_map(|(view_id, view)| {
             let (_, tree) = view.versions.iter().rev().find(|(at, _)| *at <= index)?;
             let newest = view.published.back().map(|newest| newest.position);
             let published = newest.map(|position| position.root);
-            let is_current =
-                newest.is_some_and(|newest| newest.epoch == epoch && newest.root == tree.root());
+            let is_current = newest
+                .is_some_and(|newest| newest.epoch == epoch && newest.root == tree.root())
+                && view.session_key_version == session_key_version;
             (!is_current).then(|| Unpublished {
                 view_id: view_id.clone(),
                 tree: tree.clone(),
@@ -383,7 +394,7 @@ mod tests {
     }
 
     fn root_at(trees: &ViewTrees, index: u64) -> Hash {
-        trees.unpublished(index, 1)[0].tree.root()
+        trees.unpublished(index, 1, 0)[0].tree.root()
     }
 
     #[test]
@@ -391,13 +402,18 @@ mod tests {
         let mut trees = trees(&[], 5);
         assert_eq!(root_at(&trees, 5), EMPTY_ROOT);
         trees.publish(&manifest(5, EMPTY_ROOT)).unwrap().unwrap();
-        assert!(trees.unpublished(5, 1).is_empty());
+        assert!(trees.unpublished(5, 1, 0).is_empty());
+        assert_eq!(
+            trees.unpublished(5, 1, 1).len(),
+            1,
+            "with another session key"
+        );
     }
 
     #[test]
     fn view_ahead_of_events_waits_for_them() {
         let trees = trees(&[], 7);
-        assert!(trees.unpublished(6, 1).is_empty());
+        assert!(trees.unpublished(6, 1, 0).is_empty());
         assert_eq!(root_at(&trees, 7), EMPTY_ROOT);
     }
 
@@ -444,7 +460,7 @@ mod tests {
         let published = trees.publish(&manifest(2, root)).unwrap().unwrap();
         assert_eq!(published.tree.len(), 1);
         assert_eq!(
-            trees.unpublished(3, 1)[0].previous_root,
+            trees.unpublished(3, 1, 0)[0].previous_root,
             root,
             "the later change still waits"
         );
@@ -526,7 +542,7 @@ mod tests {
     fn new_epoch_republishes_unchanged_views() {
         let mut trees = trees(&[], 5);
         trees.publish(&manifest(5, EMPTY_ROOT)).unwrap().unwrap();
-        assert!(trees.unpublished(6, 1).is_empty());
-        assert_eq!(trees.unpublished(6, 2).len(), 1);
+        assert!(trees.unpublished(6, 1, 0).is_empty());
+        assert_eq!(trees.unpublished(6, 2, 0).len(), 1);
     }
 }

@@ -11,6 +11,7 @@ mod properties;
 mod rejection;
 mod scope;
 mod secrets;
+mod session_key;
 mod shared;
 mod targets;
 

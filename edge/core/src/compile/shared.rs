@@ -35,6 +35,7 @@ use super::{
     properties,
     rejection::{ApiRejection, ObjectRejection},
     secrets::evaluate_stores_and_proxies,
+    session_key::session_key,
 };
 use crate::{flow::Flows, node::NodeInfo, redactor::literal_secrets, trace::Recorder};
 
@@ -76,6 +77,7 @@ pub struct Inputs {
 /// The shared values merged into an API's metadata.
 #[derive(Debug, Clone)]
 pub struct Overlay {
+    session_key: Option<SessionKey>,
     dictionaries: Arc<ValueMap>,
     properties: Option<Arc<PropertiesObject>>,
     secrets: Option<Arc<ApiSecrets>>,
@@ -129,7 +131,7 @@ impl SharedResources {
                 .map(|object| (object.api.as_str().to_owned(), Arc::clone(object)))
                 .collect(),
             property_key: SealingKey::new(snapshot.shared.property_key.expose()).map(Arc::new),
-            session_key: session_key(snapshot.api_key_pepper.expose()),
+            session_key: session_key(snapshot),
             secrets: snapshot.shared.secrets.clone(),
             ..Self::default()
         }
@@ -226,7 +228,7 @@ impl SharedResources {
     /// Returns the shared objects that an API's compiled form depends on.
     pub fn inputs_of(&self, object: &ApiObject, definition: &Json) -> Inputs {
         let groups = object.groups.values();
-        let built_at_deploy = ["endpointGroups", "resources"];
+        let built_at_deploy = ["endpointGroups", "listeners", "resources"];
         let reads = |word: &str| {
             let parts = built_at_deploy.iter();
             parts
@@ -263,6 +265,7 @@ impl SharedResources {
     /// Returns the shared values for an API's metadata.
     pub fn overlay_of(&self, api: &str) -> Overlay {
         Overlay {
+            session_key: self.session_key,
             dictionaries: Arc::clone(&self.dictionaries.values),
             properties: self.properties.get(api).cloned(),
             secrets: self.secrets.get(api).cloned(),
@@ -270,34 +273,30 @@ impl SharedResources {
     }
 }
 
-/// Derives the key of sessions from the pepper of API keys, which every edge of an environment has.
-fn session_key(pepper: &[u8]) -> Option<SessionKey> {
-    (!pepper.is_empty()).then(|| {
-        SessionKey(blake3::derive_key(
-            "tidegate 2026 cookies of sessions",
-            pepper,
-        ))
-    })
-}
-
 impl Overlay {
     /// Whether both overlays produce the same metadata.
     pub fn is_same(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.dictionaries, &other.dictionaries)
+            && self.session_key == other.session_key
             && is_same(self.properties.as_ref(), other.properties.as_ref())
             && is_same(self.secrets.as_ref(), other.secrets.as_ref())
     }
 
-    /// Merges the dictionaries, fetched properties and secrets into an API's metadata.
+    /// Merges the dictionaries, fetched properties, secrets and session key into an API's metadata.
     ///
     /// `stale` lists the dynamic properties stored in the definition.
     pub fn apply(&self, info: &Arc<ApiInfo>, stale: &[Text]) -> Arc<ApiInfo> {
-        if self.dictionaries.is_empty() && self.properties.is_none() && self.secrets.is_none() {
+        if self.dictionaries.is_empty()
+            && self.properties.is_none()
+            && self.secrets.is_none()
+            && self.session_key == info.session_key
+        {
             return Arc::clone(info);
         }
         let mut info = ApiInfo::clone(info);
         info.dictionaries = Arc::clone(&self.dictionaries);
         info.secrets.clone_from(&self.secrets);
+        info.session_key = self.session_key;
         if let Some(fetched) = &self.properties {
             info.properties = Arc::new(merged(&info.properties, stale, &fetched.entries));
         }

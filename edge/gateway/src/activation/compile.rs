@@ -42,6 +42,11 @@ impl Activation {
         quarantine: &Quarantine,
         trigger: Trigger,
     ) -> Vec<ObjectRejection> {
+        let session_key = |view: &VerifiedView| view.manifest().session_key_version;
+        work.has_new_keys |= work
+            .view
+            .as_deref()
+            .is_some_and(|last| session_key(last) != session_key(view));
         if mem::take(&mut work.has_new_keys) || trigger != Trigger::Update {
             work.objects.scope = Scope::All;
         }
@@ -247,6 +252,7 @@ impl Activation {
             subscriptions: Vec::new(),
             shared: SharedObjects {
                 property_key: work.property_key.clone(),
+                session_key_version: manifest.session_key_version,
                 ..SharedObjects::default()
             },
             api_key_pepper: work.pepper.clone(),

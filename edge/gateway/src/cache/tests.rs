@@ -198,6 +198,7 @@ impl ViewSigner {
             bytes: objects.bytes(),
             prev_root: EMPTY_ROOT,
             min_edge_level: 1,
+            session_key_version: 0,
             issued_ms: 0,
             key_id: self.signer.key_id().to_owned(),
         };

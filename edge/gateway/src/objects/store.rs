@@ -397,6 +397,7 @@ mod tests {
             bytes: tree.bytes(),
             prev_root: EMPTY_ROOT,
             min_edge_level: 1,
+            session_key_version: 0,
             issued_ms: 0,
             key_id: online.key_id().to_owned(),
         };

@@ -62,7 +62,7 @@ pub fn compile(
 ) -> Compilation {
     let pepper = snapshot.api_key_pepper.expose();
     let pepper_digest = sha256(pepper);
-    // Every API has a key that is derived from the pepper.
+    // The hasher of API keys depends on the pepper.
     let previous = previous.filter(|previous| previous.pepper_digest == pepper_digest);
     let mut rejected = Vec::new();
     let shared = SharedResources::read(

@@ -36,6 +36,8 @@ pub struct Manifest {
     pub prev_root: Hash,
     /// Feature level an edge needs to decode the objects.
     pub min_edge_level: u32,
+    /// The session key that edges use: 0 for that of 0.2.0, and 1 for the one that no backup reveals.
+    pub session_key_version: u32,
     /// When it was signed, milliseconds since the Unix epoch.
     pub issued_ms: u64,
     /// Key that signs it.
@@ -230,6 +232,7 @@ impl Manifest {
             bytes: self.bytes,
             prev_root: self.prev_root.to_vec(),
             min_edge_level: self.min_edge_level,
+            session_key_version: self.session_key_version,
             issued_ms: self.issued_ms,
             key_id: self.key_id.clone(),
         }
@@ -261,6 +264,7 @@ impl Manifest {
             objects: wire.objects,
             bytes: wire.bytes,
             min_edge_level: wire.min_edge_level,
+            session_key_version: wire.session_key_version,
             issued_ms: wire.issued_ms,
             key_id: wire.key_id,
         })
@@ -337,4 +341,6 @@ struct ManifestWire {
     issued_ms: u64,
     #[prost(string, tag = "12")]
     key_id: String,
+    #[prost(uint32, tag = "13")]
+    session_key_version: u32,
 }

@@ -71,6 +71,7 @@ impl Domain {
             bytes: tree.bytes(),
             prev_root: EMPTY_ROOT,
             min_edge_level: 1,
+            session_key_version: 0,
             issued_ms: 1_000,
             key_id: self.online.key_id().into(),
         }

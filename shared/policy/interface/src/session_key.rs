@@ -1,10 +1,54 @@
-//! The key with which policies encrypt what clients keep for them.
+//! The key with which an edge encrypts or signs what clients keep for it.
 
 use std::fmt;
 
-/// A key of 256 bits that all edges of an environment have.
+/// The keys of 256 bits that all edges of an environment have.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub struct SessionKey(pub [u8; 32]);
+pub struct SessionKey {
+    current: [u8; 32],
+    /// Other edges may have switched to it already.
+    next: Option<[u8; 32]>,
+    is_legacy: bool,
+}
+
+impl SessionKey {
+    /// Uses and accepts only `key`.
+    #[must_use]
+    pub fn new(key: [u8; 32]) -> Self {
+        Self {
+            current: key,
+            next: None,
+            is_legacy: false,
+        }
+    }
+
+    /// Uses `key`, which edges of 0.2.0 have too, and also accepts the `next` one.
+    #[must_use]
+    pub fn legacy(key: [u8; 32], next: Option<[u8; 32]>) -> Self {
+        Self {
+            current: key,
+            next,
+            is_legacy: true,
+        }
+    }
+
+    /// The key for new values.
+    #[must_use]
+    pub fn current(&self) -> &[u8; 32] {
+        &self.current
+    }
+
+    /// The keys that a client's value may have, the current one first.
+    pub fn accepted(&self) -> impl Iterator<Item = &[u8; 32]> {
+        std::iter::once(&self.current).chain(&self.next)
+    }
+
+    /// Whether edges of 0.2.0 must be able to read the values of `key`.
+    #[must_use]
+    pub fn is_legacy(&self, key: &[u8; 32]) -> bool {
+        self.is_legacy && self.current == *key
+    }
+}
 
 impl fmt::Debug for SessionKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

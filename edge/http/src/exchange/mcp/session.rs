@@ -4,6 +4,7 @@
 use aws_lc_rs::{
     constant_time::verify_slices_are_equal,
     digest::{SHA256, digest},
+    hmac,
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::{HeaderName, HeaderValue, StatusCode};
@@ -73,25 +74,42 @@ impl<'s> Mcp<'s> {
         if let (Some(id), Some(called)) = (
             exchange.response.headers.find_text(&SESSION_ID),
             &transfer.called,
-        ) && let Some(marked) = self.marked(
-            transfer.route,
-            stable_hash(&called.destination.endpoint.name),
-            id,
-        ) {
+        ) && let Some(keys) = &transfer.route.info.session_key
+            && let Some(marked) = self.marked(
+                transfer.route,
+                keys.current(),
+                stable_hash(&called.destination.endpoint.name),
+                id,
+            )
+        {
             exchange.response.headers.set(SESSION_ID, marked);
         }
     }
 
-    fn marked(&self, route: &Route<'_>, endpoint: u64, id: &str) -> Option<HeaderValue> {
+    fn marked(
+        &self,
+        route: &Route<'_>,
+        key: &[u8; 32],
+        endpoint: u64,
+        id: &str,
+    ) -> Option<HeaderValue> {
         let signed = format!(
             "MCP session\n{}\n{endpoint}\n{id}\n{}",
             route.info.id, self.caller
         );
-        // All edges of an environment share this key. It takes only short inputs.
-        let mac = route
-            .snapshot
-            .hasher()
-            .hash(digest(&SHA256, signed.as_bytes()).as_ref())?;
+        let mac: [u8; 32] = if route.info.session_key?.is_legacy(key) {
+            // The hasher takes only short inputs.
+            route
+                .snapshot
+                .hasher()
+                .hash(digest(&SHA256, signed.as_bytes()).as_ref())?
+        } else {
+            let key = hmac::Key::new(hmac::HMAC_SHA256, key);
+            hmac::sign(&key, signed.as_bytes())
+                .as_ref()
+                .try_into()
+                .ok()?
+        };
         format!(
             "{endpoint:x}.{}.{id}",
             URL_SAFE_NO_PAD.encode(&mac[..MAC_BYTES])
@@ -108,11 +126,10 @@ impl<'s> Mcp<'s> {
     ) -> Option<(Destination<'s>, HeaderValue)> {
         let mut parts = marked.to_str().ok()?.splitn(3, '.');
         let (hash, id) = (u64::from_str_radix(parts.next()?, 16).ok()?, parts.nth(1)?);
-        verify_slices_are_equal(
-            self.marked(transfer.route, hash, id)?.as_bytes(),
-            marked.as_bytes(),
-        )
-        .ok()?;
+        let keys = transfer.route.info.session_key.as_ref()?;
+        keys.accepted()
+            .filter_map(|key| self.marked(transfer.route, key, hash, id))
+            .find(|valid| verify_slices_are_equal(valid.as_bytes(), marked.as_bytes()).is_ok())?;
         let has_session = |endpoint: &CompiledEndpoint| stable_hash(&endpoint.name) == hash;
         let (gateway, endpoints) = (transfer.gateway, &transfer.route.backend.endpoints);
         let found = gateway.random(|random| endpoints.choose_where(exchange, has_session, random));

@@ -161,6 +161,7 @@ impl ControlPlane {
             bytes: tree.bytes(),
             prev_root: EMPTY_ROOT,
             min_edge_level: 1,
+            session_key_version: 0,
             issued_ms: 0,
             key_id: signer.key_id().to_owned(),
         };
