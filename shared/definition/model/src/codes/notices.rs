@@ -54,6 +54,8 @@ codes! {
             => "Correct the value. Variables such as `${NAME}` are not substituted: use a property, a dictionary or a secret.",
         SelectorPath = "selector-path": "A selector begins with the listener's path, although it is compared with the path after that."
             => "Remove the listener's path from the selector. If requests do repeat it, write the selector without its first slash.",
+        UncheckedMethod = "unchecked-method": "A script or `oas-validation` follows an override of the method, and does not check the new method."
+            => "Move the step before the override, and restrict the new method with `resource-filtering`.",
         Undeployable = "undeployable": "`apply --deploy` rejects the document."
             => "Give the field the expected value.",
         UndeployableStep = "undeployable-step": "A step uses something that edges cannot run."

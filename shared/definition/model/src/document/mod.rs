@@ -6,6 +6,7 @@
 
 mod canonical;
 pub(crate) mod consumer_fields;
+mod differences;
 mod fields;
 mod formats;
 mod lines;

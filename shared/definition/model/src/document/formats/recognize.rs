@@ -6,13 +6,28 @@ use super::{application, asset, envelope, fields::JsonObject, gko, native, subsc
 use crate::{
     asset::AssetKind,
     codes::NoticeCode,
-    document::{ApiDocument, DocumentFormat, Manifest, SourceDocument, canonical, v2},
+    document::{ApiDocument, DocumentFormat, Manifest, SourceDocument, canonical, differences, v2},
     read::{display_value, is_same_label},
     violation::{Notice, Violation},
 };
 
 /// Recognises a document and makes it canonical.
 pub(in crate::document) fn recognise(value: Value) -> Result<SourceDocument, Vec<Violation>> {
+    let is_native = value["apiVersion"] == native::API_VERSION;
+    let mut document = read(value)?;
+    match &mut document {
+        SourceDocument::Api(api) if !is_native => {
+            api.notices.extend(differences::notices(&api.canonical));
+        }
+        SourceDocument::Asset(asset) if !is_native => {
+            asset.notices.extend(differences::notices(&asset.canonical));
+        }
+        _ => {}
+    }
+    Ok(document)
+}
+
+fn read(value: Value) -> Result<SourceDocument, Vec<Violation>> {
     let Value::Object(document) = value else {
         let found = display_value("", &value);
         return Err(vec![Violation::new(

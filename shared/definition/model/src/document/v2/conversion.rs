@@ -31,6 +31,14 @@ impl Conversion {
         }
     }
 
+    /// Adds a notice that a setting is kept, and has another effect than in Gravitee.
+    pub(super) fn difference(&mut self, path: impl Into<String>, message: &str) {
+        if self.notices.len() < NOTICES_MAX {
+            self.notices
+                .push(Notice::new(NoticeCode::GraviteeDifference, path, message));
+        }
+    }
+
     /// Copies an inherited part, bounding the total so that a small file cannot expand without
     /// limit.
     pub(super) fn copy(&mut self, part: &JsonObject, path: &str) -> JsonObject {

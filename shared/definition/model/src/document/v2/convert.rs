@@ -79,6 +79,7 @@ pub(in crate::document) fn convert(
         new.insert("flowExecution".to_owned(), json!({"mode": mode}));
     }
     properties(&mut old, &mut new);
+    timeout_template(&mut new, &mut conversion);
     let services = services::RootServices::take(&mut old, &mut conversion);
     services.dynamic_property(&mut new, &mut conversion);
     let flows = flows::root(&mut old, &mut conversion);
@@ -127,6 +128,25 @@ fn conversion_notice(old: &mut JsonObject) -> &'static str {
         "converted to version 4"
     } else {
         "converted to version 4; it ran on the v3 engine, and runs by the rules of the v4 engine now"
+    }
+}
+
+/// Version 2 has an error key of its own for an endpoint's timeout, and version 4 has one key for all timeouts.
+fn timeout_template(new: &mut JsonObject, conversion: &mut Conversion) {
+    const OLD_KEY: &str = "GATEWAY_CLIENT_CONNECTION_TIMEOUT";
+    const KEY: &str = "REQUEST_TIMEOUT";
+    let Some(Value::Object(templates)) = new.get_mut("responseTemplates") else {
+        return;
+    };
+    if templates.contains_key(KEY) {
+        let message = format!(
+            "the template also applies to an endpoint's timeout; Gravitee uses {OLD_KEY} for that"
+        );
+        conversion.difference(format!("response_templates.{KEY}"), &message);
+    } else if let Some(template) = templates.shift_remove(OLD_KEY) {
+        templates.insert(KEY.to_owned(), template);
+        let message = format!("the template has the key {KEY} now, and applies to all timeouts");
+        conversion.notice(format!("response_templates.{OLD_KEY}"), message);
     }
 }
 

@@ -26,9 +26,9 @@ pub(super) fn move_field(from: &mut JsonObject, names: &[&str], to: &mut JsonObj
     }
 }
 
-/// Wraps an expression in braces, which were optional in the old format.
+/// Wraps an expression in braces. A constant needs none, and `{true}` would be plain text.
 pub(super) fn in_braces(text: &str) -> String {
-    if text.contains('{') {
+    if text.contains('{') || ["true", "false"].contains(&text) {
         text.to_owned()
     } else {
         format!("{{{text}}}")

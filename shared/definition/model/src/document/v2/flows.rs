@@ -7,7 +7,10 @@ use super::{
     convert::UNMIGRATED_POLICIES,
     fields::{JsonObject, in_braces, is_empty, move_field, take},
 };
-use crate::read::{field_path, is_same_label};
+use crate::{
+    document::differences::BARE_CONDITION,
+    read::{field_path, is_same_label},
+};
 
 /// Maximum number of characters of a path quoted in notices.
 const PATTERN_CHARACTERS_MAX: usize = 80;
@@ -35,6 +38,7 @@ pub(super) fn take_flows(
 }
 
 fn flow(mut old: JsonObject, path: &str, conversion: &mut Conversion) -> Value {
+    report_bare_condition(&old, path, conversion);
     let mut new = JsonObject::new();
     for name in ["id", "name", "enabled"] {
         move_field(&mut old, &[name], &mut new, name);
@@ -70,6 +74,18 @@ fn flow(mut old: JsonObject, path: &str, conversion: &mut Conversion) -> Value {
     move_field(&mut old, &["tags"], &mut new, "tags");
     conversion.report_dropped(&old, path);
     Value::Object(new)
+}
+
+/// Reports the condition of a flow or step if the conversion will add its braces.
+fn report_bare_condition(owner: &JsonObject, path: &str, conversion: &mut Conversion) {
+    let condition = owner
+        .get("condition")
+        .and_then(Value::as_str)
+        .unwrap_or_default();
+    let is_enabled = owner.get("enabled") != Some(&Value::Bool(false));
+    if is_enabled && condition.contains('#') && !condition.contains('{') {
+        conversion.difference(field_path(path, "condition"), BARE_CONDITION);
+    }
 }
 
 /// Converts a flow's tag consumers to sharding tags, leaving other consumers in place.
@@ -124,6 +140,7 @@ fn http_selector(old: &mut JsonObject) -> Value {
 
 /// Converts a step. Its fields are the same in both versions.
 fn step(mut step: JsonObject, phase: &str, path: &str, conversion: &mut Conversion) -> Value {
+    report_bare_condition(&step, path, conversion);
     if let Some(Value::String(condition)) = step.get_mut("condition")
         && !condition.trim().is_empty()
     {

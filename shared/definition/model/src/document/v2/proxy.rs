@@ -32,6 +32,9 @@ pub(super) fn convert(
     let mut groups = endpoints::groups(&mut proxy, services, conversion);
     if take_flag(&mut proxy, &["preserve_host", "preserveHost"]) {
         preserve_host(&mut groups);
+        let message =
+            "endpoints get the client's Host header; in Gravitee the setting has no effect";
+        conversion.difference("proxy.preserve_host", message);
     }
     new.insert("endpointGroups".to_owned(), Value::Array(groups));
     if let Some(failover) = conversion.take_object(&mut proxy, &["failover"], "proxy") {

@@ -50,6 +50,18 @@ fn cases() -> Vec<(&'static str, Value, &'static str, Value)> {
     vec![
         ("/version", json!("7"), "/apiVersion", json!("7")),
         (
+            "/response_templates/GATEWAY_CLIENT_CONNECTION_TIMEOUT",
+            json!({"*/*": {"status": 503}}),
+            "/responseTemplates",
+            json!({"REQUEST_TIMEOUT": {"*/*": {"status": 503}}}),
+        ),
+        (
+            "/flows",
+            json!([{"condition": "true"}]),
+            "/flows/0/selectors/1/condition",
+            json!("true"),
+        ),
+        (
             "/flow_mode",
             json!("BEST_MATCH"),
             "/flowExecution/mode",
@@ -326,7 +338,6 @@ fn renames_produce_no_notice() {
     document["flow_mode"] = json!("BEST_MATCH");
     document["path_mappings"] = json!(["/a/:id"]);
     document["plans"][0]["status"] = json!("published");
-    document["proxy"]["preserve_host"] = json!(true);
     document["proxy"]["groups"][0]["http"] = json!({"maxHeaderSize": 8192, "maxChunkSize": 8192});
     let (_, notices) = converted(&document).unwrap();
     let messages: Vec<&str> = notices.iter().map(|one| one.message.as_str()).collect();
