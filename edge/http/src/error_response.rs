@@ -105,11 +105,15 @@ impl ErrorTemplates {
             .get(failure.key.as_deref()?)
             .or_else(|| self.0.get(DEFAULT_KEY))?;
         let mut preferred: Vec<(u16, &str)> = accepted(accept).collect();
-        preferred.sort_by_key(|(quality, _)| std::cmp::Reverse(*quality));
+        preferred
+            .sort_by_key(|(quality, media_type)| (std::cmp::Reverse(*quality), *media_type == ANY));
         let preferred = preferred.into_iter().map(|(_, media_type)| media_type);
-        let exact = preferred
-            .clone()
-            .find_map(|media_type| Some((by_type.get(media_type)?, media_type)));
+        let exact = preferred.clone().find_map(|media_type| {
+            let template = by_type
+                .get(media_type)
+                .or_else(|| by_type.get(&media_type.to_ascii_lowercase()))?;
+            Some((template, media_type))
+        });
         let (template, chosen) = exact.or_else(|| Some((by_type.get(ANY)?, ANY)))?;
         // A wildcard template uses the client's preferred concrete media type.
         let media_type = std::iter::once(chosen)

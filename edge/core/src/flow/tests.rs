@@ -28,4 +28,14 @@ fn the_best_match_grades_segments_from_the_left() {
     check(&["/a", "/a/:x", "/a/:x/c"], "/a/b/c", Some(2));
     check(&["/:x", "/:y"], "/a", Some(0));
     check(&["/[ab]", "/:x"], "/a", Some(1));
+    check(&["/[ab]", "/:"], "/a", Some(1));
+}
+
+#[test]
+fn a_final_slash_decides_only_between_equal_paths_above_the_request() {
+    check(&["/users", "/users/"], "/users/7", Some(1));
+    check(&["/users/", "/users"], "/users/7", Some(0));
+    check(&["/users", "/users/"], "/users", Some(0));
+    check(&["/users", "/users/"], "/users/", Some(0));
+    check(&["/", "/v[0-9]"], "/v1", Some(1));
 }
