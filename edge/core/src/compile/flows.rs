@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tidegate_expression::Condition;
 use tidegate_model::api::{Flow, FlowMode as ModelFlowMode, PathOperator, Selector, Step};
 use tidegate_policies::{
-    StepWrapper, compile_wrapped_steps, find,
+    StepWrapper, compile_wrapped_steps, denies_access, find,
     routing::shared_policy_group::{NoGroups, PolicyGroups},
 };
 use tidegate_policy::{Chain, CompileContext, Phase, Protection};
@@ -70,6 +70,7 @@ fn compile_flow(
         condition: None,
         is_foreign: false,
         guard: guard(&flow.request, ctx.groups),
+        denies_access: denies_access(&flow.request, ctx.groups),
         request: steps(&flow.request, Phase::Request, path, ctx)?,
         response: steps(&flow.response, Phase::Response, path, ctx)?,
         publish: steps(&flow.publish, Phase::MessageRequest, path, ctx)?,

@@ -122,8 +122,16 @@ impl Flows {
                 });
             }
         };
-        let selectors = self.flows.iter().filter_map(|flow| flow.http.as_ref());
-        for http in selectors.filter(|http| http.methods.accept(&request.method)) {
+        let overridden = exchange.overridden_method();
+        let selectors = self.flows.iter().filter_map(|flow| {
+            let http = flow.http.as_ref()?;
+            let other = overridden.as_ref().filter(|_| flow.denies_access);
+            let mut methods = iter::once(&request.method).chain(other);
+            methods
+                .any(|method| http.methods.accept(method))
+                .then_some(http)
+        });
+        for http in selectors {
             for path_info in request.path.interpretations() {
                 if http.path.parameters(path_info, &mut add) {
                     break;
@@ -157,21 +165,31 @@ impl Flows {
         }
     }
 
-    /// Chooses the flow whose path matches best, once for each interpretation of the path, since
+    /// Returns the flow whose path matches best, once for each interpretation of the path, since
     /// endpoints may use any of them.
-    fn choose_best(&self, exchange: &Exchange) -> Selection {
-        let best = exchange
+    fn best_by_path(&self, exchange: &Exchange) -> impl Iterator<Item = usize> {
+        exchange
             .request
             .path
             .interpretations()
-            .filter_map(|path_info| {
+            .filter_map(move |path_info| {
                 let fits = |path: &PathPattern| path.matches(path_info);
                 let flows = self.flows.iter().enumerate();
                 let matching = flows.filter(|(_, flow)| flow.mismatch_if(exchange, fits).is_none());
                 let scored =
                     matching.filter_map(|(index, flow)| Some((index, &flow.http.as_ref()?.path)));
                 selection::best(scored, path_info)
-            });
+            })
+    }
+
+    fn choose_best(&self, exchange: &Exchange) -> Selection {
+        let overridden =
+            exchange.with_overridden_method(|other| Vec::from_iter(self.best_by_path(other)));
+        let denying = overridden
+            .into_iter()
+            .flatten()
+            .filter(|index| self.flows[*index].denies_access);
+        let best = self.best_by_path(exchange).chain(denying);
         // A flow for MCP methods has no path to compare.
         let candidates = exchange
             .mcp()

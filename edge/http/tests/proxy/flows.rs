@@ -312,3 +312,88 @@ fn a_worker_does_not_parse_long_bodies_to_choose_flows() {
         assert_eq!(response.body.contains("x-flow: ran"), status == 200);
     }
 }
+
+#[test]
+fn steps_that_deny_access_also_run_for_an_overridden_method() {
+    let upstream = Upstream::echo("a");
+    let deny = |condition: &str| json!({"policy": "mock", "condition": condition, "configuration": {"status": "405"}});
+    let on = |path: &str, methods: &[&str], step: serde_json::Value| {
+        let mut flow = flow(path, "EQUALS", &json!([step]), &json!([]));
+        flow["selectors"][0]["methods"] = json!(methods);
+        flow
+    };
+    for mode in ["default", "best-match"] {
+        let mut definition = api("api", "/", &[&upstream.url()]);
+        let to_delete = json!({"policy": "policy-override-request-method", "configuration": {"method": "DELETE"}});
+        definition["flowExecution"] = json!({"mode": mode});
+        definition["plans"][0]["flows"] = json!([on("/.*", &["POST"], to_delete)]);
+        definition["flows"] = json!([
+            on(
+                "/new/:id",
+                &["DELETE"],
+                deny("{#request.pathParams['id'][0] == '7'}")
+            ),
+            on(
+                "/rule",
+                &["DELETE"],
+                json!({"policy": "policy-request-validation", "configuration": {"rules": [{"input": " ", "constraint": {"type": "NOT_NULL"}}]}})
+            ),
+            on("/own", &["POST"], deny("")),
+            on("/condition", &[], deny("{#request.method == 'DELETE'}")),
+            on("/header", &["DELETE"], add_header("X-Flow", "ran")),
+        ]);
+        let edge = Edge::serving(vec![definition]);
+        for (path, expected) in [
+            ("/new/7", 405),
+            ("/own", 405),
+            ("/rule", 400),
+            ("/condition", 405),
+            ("/header", 200),
+        ] {
+            let response = send(edge.address, "POST", path, &[], "");
+            assert_eq!(response.status, expected, "{mode} {path}");
+            assert!(!response.body.contains("x-flow"), "{mode} {path}");
+            assert_eq!(get(edge.address, path, &[]).status, 200, "{mode} {path}");
+        }
+    }
+}
+
+#[test]
+fn a_named_media_type_selects_the_template_of_an_unmatched_request() {
+    let upstream = Upstream::echo("a");
+    let mut definition = api("api", "/", &[&upstream.url()]);
+    definition["flowExecution"] = json!({"matchRequired": true});
+    definition["responseTemplates"] =
+        json!({"DEFAULT": {"text/xml": {"status": 409}, "*/*": {"status": 422}}});
+    let edge = Edge::serving(vec![definition]);
+    for (accept, expected) in [
+        ("*/*, text/xml", 409),
+        ("TEXT/XML", 409),
+        ("*/*, text/xml;q=0.5", 422),
+    ] {
+        let response = get(edge.address, "/", &[("accept", accept)]);
+        assert_eq!(response.status, expected, "{accept}");
+    }
+}
+
+#[test]
+fn a_body_cannot_hide_a_value_from_the_flow_of_an_overridden_method() {
+    let upstream = Upstream::echo("a");
+    let mut definition = api("api", "/", &[&upstream.url()]);
+    definition["flows"] = json!([
+        {"request": [{"policy": "policy-override-request-method", "configuration": {"method": "DELETE"}}]},
+        {"request": [{"policy": "mock", "configuration": {"status": "405"}}], "selectors": [
+            {"type": "http", "path": "/", "methods": ["DELETE"]},
+            {"type": "condition", "condition": "{#request.jsonContent.all == true}"}
+        ]}
+    ]);
+    let edge = Edge::serving(vec![definition]);
+    let headers = [("content-type", "application/json")];
+    for (body, expected) in [("{}", 200), (r#"{"all":true}"#, 405), ("{all:true}", 400)] {
+        assert_eq!(
+            send(edge.address, "POST", "/", &headers, body).status,
+            expected,
+            "{body}"
+        );
+    }
+}

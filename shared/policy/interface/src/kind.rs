@@ -297,6 +297,8 @@ impl<P: PolicyKind> RegisteredPolicy for P {
             notices: Vec::new(),
             caller: P::DECLARATION.caller,
             protection: P::DECLARATION.protection,
+            overrides_method: false,
+            checks_only_client_method: false,
         };
         for check in P::CHECKS {
             if let Check::Placement(check) = check

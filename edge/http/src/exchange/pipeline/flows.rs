@@ -57,6 +57,9 @@ impl RequestPipeline<'_> {
         flows: &Flows,
         query: impl FnOnce(&Flows, &mut Exchange) -> T + Send + 'static,
     ) -> Result<T, Interruption> {
+        if flows.has_guards() && self.exchange.overridden_method().is_some() {
+            flows.collect_parameters(&mut self.exchange);
+        }
         let needs = flows.selector_needs();
         if needs.request_content {
             self.transfer.buffer_request(&mut self.exchange).await?;

@@ -18,6 +18,8 @@ pub struct Condition {
     pub guards_access: bool,
     /// Its text, if it reads the request and decides on a step that can reject it.
     pub guard_source: Option<Arc<str>>,
+    /// Whether it decides on a step that denies access, and so must also be evaluated for an overridden method.
+    pub checks_both_methods: bool,
 }
 
 impl Condition {
@@ -53,6 +55,7 @@ impl Condition {
             path: None,
             guards_access: false,
             guard_source: None,
+            checks_both_methods: false,
         }
     }
 

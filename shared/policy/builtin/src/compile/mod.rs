@@ -1,9 +1,11 @@
 //! Compiles the steps of a definition into a chain.
 
 mod config_errors;
+mod denial;
 mod steps;
 
 pub(crate) use config_errors::collect_errors;
+pub use denial::denies_access;
 pub use steps::{StepLocation, StepWrapper, compile_steps, compile_wrapped_steps};
 pub(crate) use steps::{
     compile_condition, configuration_violation, step_violations, undeployable_step,

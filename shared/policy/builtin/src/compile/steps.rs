@@ -10,7 +10,7 @@ use tidegate_policy::{
     RegisteredPolicy,
 };
 
-use super::config_errors::collect_errors;
+use super::{config_errors::collect_errors, denial::denies_access};
 use crate::{
     configuration::normalized,
     kafka::support::Conditional,
@@ -266,6 +266,7 @@ fn condition_around(
 ) -> Result<Option<Condition>, Violation> {
     let mut condition = condition_of(step, path)?;
     if let Some(condition) = &mut condition {
+        condition.checks_both_methods = denies_access(inner, &NoGroups);
         let enabled = inner.iter().filter(|step| step.enabled);
         for declared in enabled.filter_map(|step| Some(find(&step.policy)?.declaration())) {
             condition.guards_access |= declared.restricts_mcp();

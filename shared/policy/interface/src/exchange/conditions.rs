@@ -47,12 +47,18 @@ impl Exchange {
     }
 
     /// Evaluates a condition. That of an access list also holds if it does for the MCP message behind the request.
+    /// That of a step that denies access also holds if it does for an overridden method.
     ///
     /// # Errors
     /// As [`Condition::evaluate`].
     #[inline]
     pub fn decide(&self, condition: &Condition) -> Result<bool, EvalError> {
         if condition.guards_access && self.holds_for_message(condition) {
+            return Ok(true);
+        }
+        if condition.checks_both_methods
+            && self.with_overridden_method(|other| condition.holds(other)) == Some(true)
+        {
             return Ok(true);
         }
         let result = condition.evaluate(self);

@@ -156,6 +156,11 @@ impl Content {
         }
     }
 
+    /// Adopts what expressions have recorded on a clone of this body.
+    pub(super) fn copy_ambiguity(&self, clone: &Self) {
+        self.ambiguity.set(clone.ambiguity.get());
+    }
+
     /// Returns whether a condition may have missed a value that the endpoint would find in this body.
     #[must_use]
     pub fn is_ambiguous(&self) -> bool {

@@ -82,6 +82,11 @@ fn check_placement(config: &JavascriptConfig, placement: &Placement<'_>, report:
     let [script, request, request_content, response, response_content] =
         script_fields(config).map(|(_, text)| text.is_some_and(|text| !text.trim().is_empty()));
     let (request, response) = (request || request_content, response || response_content);
+    let mut scripts = script_fields(config)
+        .into_iter()
+        .filter_map(|(_, text)| text);
+    report.checks_only_client_method =
+        scripts.any(|text| text.contains("request.method") || text.contains("request.getMethod"));
     let is_misplaced = match placement.phase {
         Some(Phase::Request | Phase::MessageRequest) => response && !request,
         Some(Phase::Response | Phase::MessageResponse) => request && !response,

@@ -158,6 +158,7 @@ async fn convert_request(
         headers.try_insert(SOAP_ACTION, header).map_err(internal)?;
     }
     exchange.request.query.clear();
+    exchange.request.protocol_method = Some(http::Method::POST);
     let attributes = &mut exchange.attributes;
     let is_routed = attributes.get_platform("request.endpoint").is_some()
         || attributes.set_platform("request.endpoint", call.endpoint.clone());

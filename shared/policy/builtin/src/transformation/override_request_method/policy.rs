@@ -23,7 +23,9 @@ impl PolicyKind for OverrideRequestMethod {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(|_, _, report| {
+        report.overrides_method = true
+    })];
     type Config = OverrideRequestMethodConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

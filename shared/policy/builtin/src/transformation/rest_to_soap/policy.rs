@@ -114,6 +114,7 @@ impl InlinePolicy for SoapCall {
         if !self.keeps_query {
             exchange.request.query.clear();
         }
+        exchange.request.protocol_method = Some(http::Method::POST);
         let attributes = &mut exchange.attributes;
         let is_set = attributes.set_platform("request.method", Text::constant("POST"))
             && (!self.strips_path

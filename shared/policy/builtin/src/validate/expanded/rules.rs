@@ -35,6 +35,8 @@ pub(super) struct Rules<'a> {
     flows_by_policy: HashMap<&'a str, Vec<&'a Flow>>,
     /// Whether an earlier step may have authenticated a user.
     has_user: bool,
+    /// Whether an earlier step may have overridden the method.
+    has_override: bool,
     work: usize,
 }
 
@@ -78,6 +80,7 @@ impl<'a> Rules<'a> {
             has_mcp: api.is_some_and(|api| api.mcp().is_some()),
             flows_by_policy,
             has_user: false,
+            has_override: false,
             work: 0,
         }
     }
@@ -134,6 +137,16 @@ impl<'a> Rules<'a> {
             self.has_user |= report.caller == CallerUse::Establishes
                 || declaration.protection == Protection::Custom;
         }
+        if self.has_override && report.checks_only_client_method && placed.phase == Phase::Request {
+            let message =
+                "an earlier step can override the method, and this step sees only the client's";
+            found.notices.push(Notice::new(
+                NoticeCode::UncheckedMethod,
+                &placed.path,
+                message,
+            ));
+        }
+        self.has_override |= report.overrides_method;
         // A Kafka step is never skipped because its condition fails.
         found.is_protective =
             report.protection.is_protective() && declaration.api_types != ApiTypes::Kafka;

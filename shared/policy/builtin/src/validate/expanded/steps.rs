@@ -63,7 +63,7 @@ pub(super) struct PlacedStep<'a> {
 
 pub(super) fn of_api(api: &Api) -> Vec<PlacedStep<'_>> {
     let mode = api.flow_execution.mode;
-    let mut steps = of_flows(&api.flows, "flows", mode, Owner::Api);
+    let mut steps = Vec::new();
     for (index, plan) in api.plans.iter().enumerate() {
         let owner = match plan.status {
             PlanStatus::Closed => continue,
@@ -77,6 +77,7 @@ pub(super) fn of_api(api: &Api) -> Vec<PlacedStep<'_>> {
             owner,
         ));
     }
+    steps.extend(of_flows(&api.flows, "flows", mode, Owner::Api));
     steps
 }
 

@@ -293,3 +293,21 @@ fn a_step_that_leaves_a_way_around_it_gets_a_warning() {
         assert_eq!(codes(&found.own.notices), expected, "{steps:?}");
     }
 }
+
+#[test]
+fn a_script_that_reads_the_method_after_an_override_gets_a_warning() {
+    let change = step("policy-override-request-method", &json!({}));
+    let group = step(
+        tidegate_model::api::SHARED_POLICY_GROUP,
+        &json!({"sharedPolicyGroupId": "g"}),
+    );
+    for (steps, script, expected) in [
+        ([&change, &group], "request.method", "unchecked-method"),
+        ([&change, &group], "request.path", ""),
+        ([&group, &change], "request.method", ""),
+    ] {
+        let api = api("proxy", "default", &json!([{"request": steps}]));
+        let notices = through_group(&api, &step("javascript", &json!({"script": script})));
+        assert_eq!(codes(&notices), expected, "{script}");
+    }
+}

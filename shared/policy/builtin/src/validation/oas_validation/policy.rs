@@ -48,7 +48,10 @@ impl PolicyKind for OasValidation {
         protection: Protection::Validation,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Placement(|_, _, report| report.checks_only_client_method = true),
+        Check::Support(unsupported),
+    ];
     type Config = OasValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -1,0 +1,36 @@
+//! Recognises the steps that deny access.
+
+use tidegate_model::api::Step;
+use tidegate_policy::{Placement, Protection};
+
+use crate::{
+    configuration::normalized,
+    registry::find,
+    routing::shared_policy_group::{NoGroups, PolicyGroups},
+};
+
+/// Returns whether an enabled step, or one of a shared group, denies access as it is configured.
+pub fn denies_access(steps: &[Step], groups: &dyn PolicyGroups) -> bool {
+    steps.iter().filter(|step| step.enabled).any(|step| {
+        if let Some(reference) = step.shared_policy_group() {
+            return groups
+                .find(reference)
+                .is_some_and(|group| denies_access(&group.steps, &NoGroups));
+        }
+        let (Some(policy), Ok(configuration)) =
+            (find(&step.policy), normalized(&step.configuration))
+        else {
+            return false;
+        };
+        match policy.declaration().protection {
+            Protection::Access => true,
+            Protection::Routing | Protection::Custom | Protection::Validation => {
+                policy
+                    .check(&configuration, &Placement::default())
+                    .protection
+                    == Protection::Access
+            }
+            Protection::None | Protection::Limit => false,
+        }
+    })
+}
