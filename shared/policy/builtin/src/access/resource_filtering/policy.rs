@@ -1,10 +1,11 @@
 //! Compiles and runs the `resource-filtering` policy.
 
 use http::{Method, StatusCode};
-use tidegate_expression::{Requirements, Text, Value};
+use tidegate_expression::{EvalCost, Requirements, Text, Value};
+use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, StepReport,
 };
 
 use super::{
@@ -26,7 +27,7 @@ impl PolicyKind for ResourceFiltering {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_patterns)];
     type Config = ResourceFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -34,7 +35,35 @@ impl PolicyKind for ResourceFiltering {
             allowed: compile_rules(&config.whitelist, "whitelist")?,
             denied: compile_rules(&config.blacklist, "blacklist")?,
         };
-        Ok(Compiled::inline(policy, Requirements::NONE))
+        let mut needs = Requirements::NONE;
+        if policy
+            .allowed
+            .iter()
+            .chain(&policy.denied)
+            .any(|rule| rule.pattern.may_be_slow())
+        {
+            needs.cost = EvalCost::Superlinear;
+        }
+        Ok(Compiled::inline(policy, needs))
+    }
+}
+
+fn check_patterns(config: &ResourceFilteringConfig, _: &Placement<'_>, report: &mut StepReport) {
+    for (list, rules, effect) in [
+        ("whitelist", &config.whitelist, "nothing"),
+        ("blacklist", &config.blacklist, "any segment"),
+    ] {
+        for (index, rule) in rules.iter().enumerate() {
+            if let Ok(pattern) = AntPattern::path(&rule.pattern)
+                && let Some(error) = pattern.error()
+            {
+                let path = format!("configuration.{list}[{index}].pattern");
+                let message = format!("a variable matches {effect}: {error}");
+                report
+                    .notices
+                    .push(Notice::new(NoticeCode::InvalidPattern, path, message));
+            }
+        }
     }
 }
 
@@ -46,10 +75,9 @@ struct Filter {
 
 #[derive(Debug)]
 struct Rule {
-    /// Matches the full path; set only for absolute patterns.
-    full: Option<AntPattern>,
-    /// Matches what follows the context path.
-    relative: AntPattern,
+    pattern: AntPattern,
+    /// Whether the pattern is also compared with the full path, besides what follows the context path.
+    is_absolute: bool,
     methods: Box<[MethodMatcher]>,
 }
 
@@ -63,11 +91,9 @@ fn compile_rules(rules: &[ResourceConfig], path: &str) -> Result<Box<[Rule]>, Co
     let mut compiled = Vec::with_capacity(rules.len());
     for (index, rule) in rules.iter().enumerate() {
         let pattern = rule.pattern.trim();
-        let ant = || {
-            AntPattern::path(pattern).map_err(|reason| {
-                ConfigError::new(format!("{path}[{index}].pattern"), pattern, reason)
-            })
-        };
+        let ant = AntPattern::path(pattern).map_err(|reason| {
+            ConfigError::new(format!("{path}[{index}].pattern"), pattern, reason)
+        })?;
         let mut methods = Vec::with_capacity(rule.methods.len());
         for (position, name) in rule.methods.iter().enumerate() {
             methods.push(method(name).ok_or_else(|| {
@@ -79,8 +105,8 @@ fn compile_rules(rules: &[ResourceConfig], path: &str) -> Result<Box<[Rule]>, Co
             })?);
         }
         compiled.push(Rule {
-            full: pattern.starts_with('/').then(ant).transpose()?,
-            relative: ant()?,
+            pattern: ant,
+            is_absolute: pattern.starts_with('/'),
             methods: methods.into(),
         });
     }
@@ -98,10 +124,9 @@ fn method(name: &str) -> Option<MethodMatcher> {
 }
 
 impl Rule {
-    fn matches_path(&self, variant: &PathVariant<'_>) -> bool {
-        let full = self.full.as_ref();
-        full.is_some_and(|ant| ant.matches(&variant.full))
-            || self.relative.matches(&variant.relative)
+    fn matches_path(&self, variant: &PathVariant<'_>, if_unknown: bool) -> bool {
+        self.pattern.matches(&variant.relative, if_unknown)
+            || (self.is_absolute && self.pattern.matches(&variant.full, if_unknown))
     }
 
     fn matches_method(&self, method: &Method) -> bool {
@@ -131,38 +156,48 @@ fn is_standard_method(method: &Method) -> bool {
 
 impl InlinePolicy for Filter {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
-        let request = &exchange.request;
-        let path_variants = path_variants(&request.path);
-        let method = &request.method;
+        let outcome = self.check(exchange, &exchange.request.method);
+        match exchange.overridden_method() {
+            Some(method) if outcome.is_continue() => self.check(exchange, &method),
+            _ => outcome,
+        }
+    }
+}
+
+impl Filter {
+    fn check(&self, exchange: &Exchange, method: &Method) -> Outcome {
+        let path_variants = path_variants(&exchange.request.path);
         let is_allowed = |variant: &PathVariant<'_>| {
             self.allowed
                 .iter()
-                .any(|rule| rule.matches_path(variant) && rule.matches_method(method))
+                .any(|rule| rule.matches_path(variant, false) && rule.matches_method(method))
         };
         if !self.allowed.is_empty() && !path_variants.iter().all(is_allowed) {
             let path_matches = |variant: &PathVariant<'_>| {
-                self.allowed.iter().any(|rule| rule.matches_path(variant))
+                self.allowed
+                    .iter()
+                    .any(|rule| rule.matches_path(variant, false))
             };
-            return reject(exchange, path_variants.iter().all(path_matches));
+            return reject(exchange, method, path_variants.iter().all(path_matches));
         }
         let mut denying = self.denied.iter().filter(|rule| {
             rule.matches_method(method)
                 && path_variants
                     .iter()
-                    .any(|variant| rule.matches_path(variant))
+                    .any(|variant| rule.matches_path(variant, true))
         });
         match denying.next() {
             None => Outcome::Continue,
             Some(first) => {
                 let only_method =
                     !first.methods.is_empty() && denying.all(|rule| !rule.methods.is_empty());
-                reject(exchange, only_method)
+                reject(exchange, method, only_method)
             }
         }
     }
 }
 
-fn reject(exchange: &Exchange, only_method: bool) -> Outcome {
+fn reject(exchange: &Exchange, method: &Method, only_method: bool) -> Outcome {
     let mut failure = if only_method {
         Failure::new(StatusCode::METHOD_NOT_ALLOWED)
             .with_key("RESOURCE_FILTERING_METHOD_NOT_ALLOWED")
@@ -175,10 +210,7 @@ fn reject(exchange: &Exchange, only_method: bool) -> Outcome {
     let request = &exchange.request;
     failure.parameters = vec![
         (Text::constant("path"), Value::from(request.path.raw())),
-        (
-            Text::constant("method"),
-            Value::from(request.method.as_str()),
-        ),
+        (Text::constant("method"), Value::from(method.as_str())),
     ];
     Outcome::fail(failure)
 }

@@ -125,3 +125,44 @@ fn rejects_invalid_config_with_path() {
         assert_eq!(compile_error(NAME, &configuration).path, path);
     }
 }
+
+#[test]
+fn a_variable_matches_a_segment_and_an_invalid_one_admits_nothing() {
+    for (list, pattern, expected) in [
+        ("blacklist", "/users/{id}/secrets", 403),
+        ("whitelist", "/users/{id}/secrets", 200),
+        ("blacklist", "/users/{id:[}/secrets", 403),
+        ("whitelist", "/users/{id:[}/secrets", 403),
+        ("blacklist", "/users/{id:[}/other", 200),
+    ] {
+        let configuration = json!({list: [{"pattern": pattern}]});
+        assert_eq!(
+            status(&configuration, "GET", "/shop/users/7/secrets"),
+            expected,
+            "{configuration}"
+        );
+        let report = crate::find(NAME)
+            .unwrap()
+            .check(&configuration, &crate::Placement::default());
+        assert_eq!(report.notices.len(), pattern.matches('[').count());
+    }
+}
+
+#[test]
+fn an_overridden_method_must_pass_too_unless_it_carries_soap() {
+    let to_post = ("policy-override-request-method", json!({"method": "POST"}));
+    let to_soap = ("rest-to-soap", json!({"envelope": "<a/>"}));
+    for ((policy, first), list, methods, passes) in [
+        (&to_post, "blacklist", &["POST"][..], false),
+        (&to_post, "blacklist", &["GET"], false),
+        (&to_post, "whitelist", &["GET"], false),
+        (&to_post, "whitelist", &["GET", "POST"], true),
+        (&to_soap, "whitelist", &["GET"], true),
+    ] {
+        let mut exchange = exchange();
+        assert!(run(policy, first, Phase::Request, &mut exchange).is_continue());
+        let configuration = json!({list: [{"pattern": "/**", "methods": methods}]});
+        let outcome = run(NAME, &configuration, Phase::Request, &mut exchange);
+        assert_eq!(outcome.is_continue(), passes, "{policy} {configuration}");
+    }
+}
