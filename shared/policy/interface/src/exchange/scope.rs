@@ -219,8 +219,11 @@ fn segments(path: &str) -> Value {
 
 fn params(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
     if let Some(Segment::Key(key)) = path.get(1) {
-        let values = request.query.values(key.as_str());
-        return values_of(values.map(|value| value.cloned().into()), path);
+        // Endpoints decode names, so `%65` must not hide the parameter `e` from a rule.
+        let named = request.query.parameters().iter().filter(|parameter| {
+            parameter.name.as_str() == key.as_str() || parameter.decoded_name() == key.as_str()
+        });
+        return values_of(named.map(|parameter| parameter.value.clone().into()), path);
     }
     let grouped = grouped(
         request

@@ -114,14 +114,10 @@ impl Constraint {
 
     /// Checks a value; the error is the message for the client.
     pub(super) fn check(&self, value: Option<&str>, scope: &dyn Scope) -> Result<(), String> {
-        let parameters: Vec<Cow<'_, str>> = self
+        let parameters: Vec<Option<Cow<'_, str>>> = self
             .parameters
             .iter()
-            .map(|template| match template.evaluate_text(scope) {
-                Ok(Some(text)) => text,
-                // A parameter without a value matches nothing.
-                Ok(None) | Err(_) => Cow::Borrowed(""),
-            })
+            .map(|template| template.evaluate_text(scope).ok().flatten())
             .collect();
         if value.is_some_and(|value| self.is_satisfied(value, &parameters)) {
             return Ok(());
@@ -133,9 +129,10 @@ impl Constraint {
         ))
     }
 
-    fn is_satisfied(&self, value: &str, parameters: &[Cow<'_, str>]) -> bool {
-        let number = |index: usize| -> Option<i64> { parameters.get(index)?.trim().parse().ok() };
-        let first = || parameters.first().map_or("", |first| &**first);
+    /// A parameter without a value matches nothing.
+    fn is_satisfied(&self, value: &str, parameters: &[Option<Cow<'_, str>>]) -> bool {
+        let parameter = |index: usize| parameters.get(index).and_then(Option::as_deref);
+        let number = |index: usize| -> Option<i64> { parameter(index)?.trim().parse().ok() };
         match &self.check {
             Check::NotNull => !value.trim().is_empty(),
             Check::Min => compared(value, number(0)).is_some_and(std::cmp::Ordering::is_ge),
@@ -148,21 +145,24 @@ impl Constraint {
             }
             Check::Date(Some(pattern)) => pattern.matches(value),
             Check::Date(None) => {
-                let pattern = DatePattern::compile(first());
-                pattern.is_ok_and(|pattern| pattern.matches(value))
+                let pattern = parameter(0).and_then(|source| DatePattern::compile(source).ok());
+                pattern.is_some_and(|pattern| pattern.matches(value))
             }
             // A value that exceeds the work limit is invalid.
             Check::Pattern(Some(pattern)) => pattern.is_match(value).unwrap_or(false),
             Check::Pattern(None) => {
-                let pattern = compile(first());
-                pattern.is_ok_and(|pattern| pattern.is_match(value).unwrap_or(false))
+                let pattern = parameter(0).and_then(|source| compile(source).ok());
+                pattern.is_some_and(|pattern| pattern.is_match(value).unwrap_or(false))
             }
             Check::Size => {
                 let length = i64::try_from(value.chars().count()).unwrap_or(i64::MAX);
                 number(0).is_some_and(|min| length >= min)
                     && number(1).is_some_and(|max| length <= max)
             }
-            Check::Enum => parameters.iter().any(|parameter| parameter == value),
+            Check::Enum => parameters
+                .iter()
+                .flatten()
+                .any(|parameter| parameter == value),
         }
     }
 }
@@ -174,7 +174,10 @@ fn compared(value: &str, limit: Option<i64>) -> Option<std::cmp::Ordering> {
     if let Ok(whole) = value.parse::<i64>() {
         return Some(whole.cmp(&limit));
     }
-    let number: f64 = value.parse().ok()?;
+    let number = value
+        .parse::<f64>()
+        .ok()
+        .filter(|number| number.is_finite())?;
     #[expect(
         clippy::cast_precision_loss,
         reason = "a value with a fraction is compared as one"
@@ -182,14 +185,26 @@ fn compared(value: &str, limit: Option<i64>) -> Option<std::cmp::Ordering> {
     number.partial_cmp(&(limit as f64))
 }
 
-/// Substitutes the value and the parameters for `%s`.
-fn format_message(message: &str, value: &str, parameters: &[Cow<'_, str>]) -> String {
-    let mut arguments = std::iter::once(value).chain(parameters.iter().map(AsRef::as_ref));
-    let mut parts = message.split("%s");
-    let mut text = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        text.push_str(arguments.next().unwrap_or("%s"));
-        text.push_str(part);
+/// Substitutes the value and the parameters for `%s` and `%1$s`, and resolves `%%` and `%n`, as Java's `Formatter` does.
+fn format_message(message: &str, value: &str, parameters: &[Option<Cow<'_, str>>]) -> String {
+    let parameters = parameters
+        .iter()
+        .map(|parameter| parameter.as_deref().unwrap_or("null"));
+    let arguments: Vec<&str> = std::iter::once(value).chain(parameters).collect();
+    let mut unused = arguments.iter().copied();
+    let (mut text, mut rest) = (String::new(), message);
+    while let Some((before, after)) = rest.split_once('%') {
+        let (replacement, length) = match after.as_bytes() {
+            [b's', ..] => (unused.next(), 1),
+            [digit @ b'1'..=b'9', b'$', b's', ..] => {
+                (arguments.get(usize::from(digit - b'1')).copied(), 3)
+            }
+            [b'%', ..] => (Some("%"), 1),
+            [b'n', ..] => (Some("\n"), 1),
+            _ => (None, 0),
+        };
+        text.extend([before, replacement.unwrap_or("%")]);
+        rest = replacement.map_or(after, |_| &after[length..]);
     }
-    text
+    text + rest
 }

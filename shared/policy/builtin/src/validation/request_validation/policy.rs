@@ -27,7 +27,10 @@ impl PolicyKind for RequestValidation {
         protection: Protection::Validation,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    // Its rules can deny any request, not only malformed content.
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(|_, _, report| {
+        report.protection = Protection::Access
+    })];
     type Config = RequestValidationConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -95,11 +98,16 @@ struct Report<'r> {
 
 impl InlinePolicy for Validation {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
-        let violations: Vec<String> = self
-            .rules
-            .iter()
-            .filter_map(|rule| rule.check(exchange).err())
-            .collect();
+        let check = |exchange: &Exchange| -> Vec<String> {
+            self.rules
+                .iter()
+                .filter_map(|rule| rule.check(exchange).err())
+                .collect()
+        };
+        let mut violations = check(exchange);
+        if violations.is_empty() {
+            violations = exchange.with_overridden_method(check).unwrap_or_default();
+        }
         if violations.is_empty() {
             return Outcome::Continue;
         }

@@ -44,6 +44,7 @@ fn each_constraint_accepts_and_rejects() {
         ("NOT_NULL", &[][..], "x", " "),
         ("MIN", &["3"][..], "3", "2"),
         ("MIN", &["3"][..], "3.5", "x"),
+        ("MIN", &["3"][..], "1e1", "inf"),
         ("MAX", &["3"][..], "-9", "3.5"),
         ("MAIL", &[][..], "a.b@example.org", "a@"),
         ("DATE", &["yyyy-MM-dd"][..], "2024-02-29", "2024-02-30"),
@@ -193,4 +194,53 @@ fn rejects_invalid_config_with_path() {
         );
     }
     assert_eq!(compile_error(NAME, &json!({"status": "9"})).path, "status");
+}
+
+#[test]
+fn a_parameter_without_a_value_matches_nothing() {
+    for kind in ["PATTERN", "DATE", "ENUM"] {
+        for parameter in [
+            "{#context.attributes['none']}",
+            "{#request.headers['None'][0]}",
+        ] {
+            for value in ["", "a"] {
+                assert!(
+                    checked(&rule(kind, &[parameter]), Some(value)).is_some(),
+                    "{kind} {parameter} {value}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_message_can_number_its_arguments() {
+    let mut rule = rule("MAX", &["3"]);
+    rule["rules"][0]["constraint"]["message"] = "%2$s%% < %s, %3$s 5%".into();
+    let message = checked(&rule, Some("4")).unwrap().message.unwrap();
+    assert!(message.contains("3% < 4, %3$s 5%"), "{message}");
+}
+
+#[test]
+fn a_rule_must_also_hold_for_an_overridden_method() {
+    let mut rule = rule("ENUM", &["GET", "POST"]);
+    rule["rules"][0]["input"] = "{#request.method}".into();
+    for (method, passes) in [("POST", true), ("DELETE", false)] {
+        let mut exchange = exchange();
+        assert!(exchange.attributes.set_platform("request.method", method));
+        assert_eq!(
+            run(NAME, &rule, Phase::Request, &mut exchange).is_continue(),
+            passes
+        );
+    }
+}
+
+#[test]
+fn an_encoded_name_does_not_hide_an_optional_parameter() {
+    let mut rule = rule("MIN", &["3"]);
+    rule["rules"][0]["input"] = "{#request.params['e'][0]}".into();
+    rule["rules"][0]["isRequired"] = false.into();
+    let mut exchange = exchange();
+    exchange.request.query = tidegate_policy::Query::new(Some("%65=2"));
+    assert!(!run(NAME, &rule, Phase::Request, &mut exchange).is_continue());
 }
