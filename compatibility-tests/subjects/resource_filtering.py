@@ -1,0 +1,125 @@
+"""`resource-filtering`: its options, and generated Ant patterns."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from random import Random
+
+from harness.definitions import flow, step, v4
+from harness.model import REJECTED, Api, Case, Differs, Json
+
+ROW = "`resource-filtering`"
+# Segments of patterns, each with texts that match it or nearly do.
+SEGMENTS = {
+    "a": ["a", "a", "A"],
+    "users": ["users"],
+    "a.b": ["a.b", "axb"],
+    "(a)+$": ["(a)+$", "aa"],
+    "*": ["a", "7", "a.b"],
+    "**": ["", "a", "a/users", "a/a/7"],
+    "?": ["a", "ab"],
+    "a*": ["a", "ab", "ba"],
+    "a**b": ["ab", "axb", "a/b"],
+    "*.json": ["a.json", ".json", "ajson"],
+    "{id}": ["7", "a-b"],
+    "{*rest}": ["a", "a/b"],
+    "v{n}": ["v", "v1"],
+    "{a}-{b}": ["a-b", "-", "ab"],
+    "{id:[0-9]+}": ["7", "42", "7a"],
+    r"{id:\d{2,3}}": ["42", "123", "1234"],
+    "{id:^a$}": ["a", "aa"],
+    "{id:.*}": ["a", "a/b"],
+    "{id:(?i)me}": ["me", "ME"],
+    "{id:(?!me).+}": ["me", "you"],
+    "*.{type:json|xml}": ["a.json", "a.xml", "xml"],
+}
+Entry = tuple[Json, Sequence[Case]]
+
+
+def apis() -> Iterator[Api]:
+    for seed in range(3):
+        name, random = f"ant-{seed}", Random(seed)
+        yield filters(name, [generate(name, random) for _ in range(50)])
+    yield filters("resource-options", list(options()))
+    yield filters(
+        "resource-no-pattern",
+        [({"blacklist": [{"methods": ["GET"]}]}, [differing("/a", 405, REJECTED)])],
+    )
+
+
+def filters(name: str, entries: Sequence[Entry]) -> Api:
+    """A header selects the configuration, so that patterns see the whole path."""
+    flows, cases = [], []
+    for index, (configuration, own) in enumerate(entries):
+        condition = f"{{#request.headers['X-Set'][0] == '{index}'}}"
+        flows.append(
+            flow([step("resource-filtering", configuration)], condition=condition)
+        )
+        cases += [
+            replace(case, headers={"X-Set": str(index)}, note=str(configuration))
+            for case in own
+        ]
+    return v4(name, flows, cases)
+
+
+def generate(name: str, random: Random) -> Entry:
+    segments = random.choices([*SEGMENTS, *["**", "*"] * 3], k=random.randint(1, 4))
+    pattern = (
+        random.choice(["/", "/", "", f"/{name}/", "//"])
+        + "/".join(segments)
+        + random.choice(["", "", "", "/"])
+    )
+    # `options` has the case of a final slash for these patterns.
+    endings = [""] if "**" in segments and pattern.endswith("/*") else ["", "", "/"]
+    paths = []
+    for _ in range(8):
+        parts = [random.choice(SEGMENTS[segment]) for segment in segments]
+        parts = random.choice([parts, parts, parts, parts[:-1], [*parts, "a"]])
+        paths.append(
+            "".join(f"/{part}" for part in parts if part) + random.choice(endings)
+        )
+    return {random.choice(["whitelist", "blacklist"]): [rule(pattern)]}, [
+        Case(path) for path in dict.fromkeys(paths)
+    ]
+
+
+def options() -> Iterator[Entry]:
+    grid = [
+        Case(path, method)
+        for path in ("/a", "/a/b", "/c")
+        for method in ("GET", "DELETE")
+    ]
+    yield {}, grid[:1]
+    yield {"whitelist": [], "blacklist": []}, grid[:1]
+    for kind in ("whitelist", "blacklist"):
+        yield {kind: [rule("/a/**", "GET"), rule("/a/b", "DELETE")]}, grid
+        yield {kind: [{"pattern": "/a"}]}, grid
+    yield {"whitelist": [rule("/a/**")], "blacklist": [rule("/a/b", "DELETE")]}, grid
+    yield {"blacklist": [rule("/**", "OTHER")]}, [Case("/a", "PURGE"), Case("/a")]
+    for pattern in ("", "/", "/*", "/*/", "/**", "/{id}", "/{}", "/{a"):
+        yield (
+            {"blacklist": [rule(pattern)]},
+            [Case(path) for path in ("", "/", "/a", "/a/", "/a?b=/c")],
+        )
+    yield (
+        {"blacklist": [rule("/users/{id}/secrets")]},
+        [Case("/users/7/secrets"), Case("/users//7/secrets")],
+    )
+    yield (
+        {"blacklist": [rule("/a/b")]},
+        [differing("/a%2Fb", 200, 403), differing("/a;v=1/b", 200, 403)],
+    )
+    yield {"blacklist": [rule("/a"), rule("/a", "GET")]}, [differing("/a", 405, 403)]
+    yield {"blacklist": [rule("/**/a/*")]}, [differing("/a/", 200, 403)]
+    yield (
+        {"blacklist": [rule("/a/{id:[^/]+}"), rule("/b ")]},
+        [differing("/a/7", 200, 403), differing("/b", 200, 403)],
+    )
+    yield {"blacklist": [rule("/a/{id:[}")]}, [differing("/a/7", 500, 403), Case("/b")]
+
+
+def rule(pattern: str, *methods: str) -> Json:
+    return {"pattern": pattern, "methods": methods}
+
+
+def differing(path: str, gravitee: int, tidegate: int | str) -> Case:
+    return Case(path, differs=[Differs(ROW, "status", gravitee, tidegate)])
