@@ -88,6 +88,25 @@ impl From<Box<Failure>> for AttemptError {
     }
 }
 
+#[inline]
+fn next_destination<'s>(
+    exchange: &Exchange,
+    transfer: &mut Transfer<'s>,
+) -> Option<Destination<'s>> {
+    let balancing = &mut transfer.balancing;
+    // Recorded only now, so that a request with one attempt allocates nothing.
+    if let Some(last) = &transfer.called
+        && last.destination.group.is_none()
+    {
+        balancing.tried.push(Arc::clone(&last.destination.endpoint));
+    }
+    balancing.next(
+        exchange,
+        transfer.gateway,
+        &transfer.route.backend.endpoints,
+    )
+}
+
 /// Calls the next endpoint, and leaves its response in the exchange. `follow` may wrap the body, to report failures inside it.
 pub(in crate::exchange) async fn attempt(
     exchange: &mut Exchange,
@@ -95,21 +114,7 @@ pub(in crate::exchange) async fn attempt(
     follow: impl FnOnce(&mut ExchangeResponse, &mut Body),
 ) -> Result<(), AttemptError> {
     let (gateway, backend) = (transfer.gateway, transfer.route.backend);
-    // Recorded only now, so that a request with one attempt allocates nothing.
-    if let Some(last) = transfer
-        .called
-        .as_ref()
-        .filter(|last| last.destination.group.is_none())
-    {
-        transfer
-            .balancing
-            .tried
-            .push(Arc::clone(&last.destination.endpoint));
-    }
-    let destination = transfer
-        .balancing
-        .next(exchange, gateway, &backend.endpoints);
-    let destination = destination.ok_or(AttemptError::NoEndpoint)?;
+    let destination = next_destination(exchange, transfer).ok_or(AttemptError::NoEndpoint)?;
     let (target, group) = (destination.target(), destination.group);
     let endpoint = destination.endpoint.clone();
     let mut parts = build_head(exchange, &destination)?;
