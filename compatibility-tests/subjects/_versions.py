@@ -19,9 +19,7 @@ def old_flow(flow: Json) -> Json:
     }
 
 
-def both_versions(
-    name: str, flows: Sequence[Json], cases: Sequence[Case], mode: str = "default"
-) -> Iterator[Api]:
+def both_versions(name: str, flows: Sequence[Json], cases: Sequence[Case], mode: str = "default") -> Iterator[Api]:
     yield v4(name, flows, cases, flowExecution={"mode": mode})
     yield v2(
         f"{name}-v2",

@@ -4,7 +4,6 @@ from collections.abc import Iterator, Sequence
 
 from harness.definitions import flow, plan, set_headers, v2, v4
 from harness.model import Api, Case, Differs, Json, Reply
-
 from subjects._versions import old_flow
 
 ORIGIN = "https://app.example"
@@ -77,12 +76,8 @@ def apis() -> Iterator[Api]:
         "allowHeaders": ["*"],
         "allowCredentials": True,
     }
-    yield from both(
-        "any", anything, [*usual, simple("null"), preflight("PURGE", "X-Z")]
-    )
-    yield from both(
-        "pattern", {"allowOrigin": [r"https://.*\.example"]}, [*usual, *origins]
-    )
+    yield from both("any", anything, [*usual, simple("null"), preflight("PURGE", "X-Z")])
+    yield from both("pattern", {"allowOrigin": [r"https://.*\.example"]}, [*usual, *origins])
     yield from both("policies", {"runPolicies": True}, [*usual, *rejected])
     yield from both(
         "no-headers",
@@ -129,9 +124,7 @@ def endpoint_headers() -> list[Case]:
     }
     reply = Reply(headers=own | {"Access-Control-Allow-Origin": "*", "Vary": "Origin"})
     row = "An endpoint sends CORS headers for an allowed origin"
-    removed = [
-        Differs(row, f"header.{name}", value, None) for name, value in own.items()
-    ]
+    removed = [Differs(row, f"header.{name}", value, None) for name, value in own.items()]
     return [
         Case(headers={"Origin": ORIGIN}, reply=reply, differs=removed),
         Case(headers={"Origin": "null"}, reply=reply),

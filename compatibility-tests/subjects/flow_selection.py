@@ -7,7 +7,6 @@ from typing import Any
 
 from harness.definitions import flow, plan, set_headers, v4
 from harness.model import Api, Case, Differs, Json
-
 from subjects._versions import both_versions
 
 # Segments of selectors, each with texts that match it or nearly do.
@@ -35,14 +34,8 @@ def apis() -> Iterator[Api]:
     for mode in ("default", "best-match"):
         flows = [marked("api", path="/a/b"), marked("get", path="/c", methods=["GET"])]
         flows += [marked("off", path="/off") | {"enabled": False}]
-        plans = [
-            plan(
-                "open", flows=[marked("plan", path="/a"), marked("plan-b", path="/a/b")]
-            )
-        ]
-        cases = [Case(path) for path in ("", "/a", "/a/b", "/c", "/off")] + [
-            Case("/c", "DELETE")
-        ]
+        plans = [plan("open", flows=[marked("plan", path="/a"), marked("plan-b", path="/a/b")])]
+        cases = [Case(path) for path in ("", "/a", "/a/b", "/c", "/off")] + [Case("/c", "DELETE")]
         yield v4(
             f"required-{mode}",
             flows,
@@ -61,9 +54,7 @@ def apis() -> Iterator[Api]:
 
 def marked(name: str, **selectors: Any) -> Json:
     """Returns a flow that appends its name to the header `X-Flows` of the request."""
-    earlier = (
-        "{#request.headers['X-Flows'] == null ? '' : #request.headers['X-Flows'][0]}"
-    )
+    earlier = "{#request.headers['X-Flows'] == null ? '' : #request.headers['X-Flows'][0]}"
     return flow([set_headers({"X-Flows": f"{earlier}<{name}>"})], **selectors)
 
 
@@ -78,13 +69,8 @@ def generated(name: str, mode: str, random: Random) -> Iterator[Api]:
     for number in range(25):
         paths, selectors = [], []
         for index in range(5):
-            segments = random.choices(
-                [*SEGMENTS, *["a", ":p"] * 3], k=random.randint(1, 3)
-            )
-            named = "/".join(
-                f":p{at}" if segment == ":p" else segment
-                for at, segment in enumerate(segments)
-            )
+            segments = random.choices([*SEGMENTS, *["a", ":p"] * 3], k=random.randint(1, 3))
+            named = "/".join(f":p{at}" if segment == ":p" else segment for at, segment in enumerate(segments))
             selector = {
                 "path": random.choice(spellings).format(named),
                 "operator": random.choice(["STARTS_WITH", "STARTS_WITH", "EQUALS"]),
@@ -93,17 +79,9 @@ def generated(name: str, mode: str, random: Random) -> Iterator[Api]:
             selectors.append(selector["path"])
             flows.append(marked(str(index), condition=in_set(number), **selector))
             for ending in ("", random.choice(["/", "/a", "x"])):
-                paths.append(
-                    "".join(
-                        f"/{random.choice(SEGMENTS[segment])}" for segment in segments
-                    )
-                    + ending
-                )
+                paths.append("".join(f"/{random.choice(SEGMENTS[segment])}" for segment in segments) + ending)
         headers = {"X-Set": str(number)}
-        cases += [
-            Case(path, random.choice(["GET", "DELETE"]), headers, note=str(selectors))
-            for path in paths
-        ]
+        cases += [Case(path, random.choice(["GET", "DELETE"]), headers, note=str(selectors)) for path in paths]
     yield from both_versions(name, flows, cases, mode)
 
 
@@ -122,16 +100,11 @@ def slashes() -> Iterator[Api]:
     ]
     flows, cases = [], []
     for number, (selectors, same, different) in enumerate(table):
-        flows += [
-            marked(str(index), path=path, condition=in_set(number))
-            for index, path in enumerate(selectors)
-        ]
+        flows += [marked(str(index), path=path, condition=in_set(number)) for index, path in enumerate(selectors)]
         headers = {"X-Set": str(number)}
         cases += [Case(path, headers=headers) for path in same]
         for path, chosen in different.items():
-            ranking = Differs(
-                RANKING, "endpoint.header.x-flows", f"<{chosen}>", f"<{1 - chosen}>"
-            )
+            ranking = Differs(RANKING, "endpoint.header.x-flows", f"<{chosen}>", f"<{1 - chosen}>")
             cases.append(Case(path, headers=headers, differs=[ranking]))
     yield from both_versions("best-slashes", flows, cases, "best-match")
 
@@ -162,24 +135,17 @@ def conditions() -> Iterator[Api]:
                 path=f"/step/{index}",
             )
         )
-        cases += [
-            Case(f"/{level}/{index}", differs=differs, note=condition)
-            for level in ("flow", "step")
-        ]
+        cases += [Case(f"/{level}/{index}", differs=differs, note=condition) for level in ("flow", "step")]
     yield from both_versions("flow-conditions", flows, cases)
 
 
 def parameters() -> Iterator[Api]:
-    value = (
-        "{#request.pathParams['id'] == null ? 'none' : #request.pathParams['id'][0]}"
-    )
+    value = "{#request.pathParams['id'] == null ? 'none' : #request.pathParams['id'][0]}"
     flows = [
         flow(path="/users/:id", operator="EQUALS"),
         flow(path="/orders/:id/items"),
         flow(path="/v[0-9]/:id", methods=["GET"]),
-        flow(
-            [set_headers({"X-Id": value})], [set_headers({"X-Id": value}, "RESPONSE")]
-        ),
+        flow([set_headers({"X-Id": value})], [set_headers({"X-Id": value}, "RESPONSE")]),
     ]
     paths = [
         "/users/7",

@@ -76,8 +76,8 @@ def contents() -> Iterator[Case]:
         yield sending(claims)
     for odd in ({"iss": 7}, {"jti": 7}, {"iat": "1"}, {"aud": [7]}, {"aud": 7}, {"sub": ["a"]}):
         yield sending(GOOD | odd, Differs(CLAIM_TYPE, "status", 401, 200))
-    for claims in ({"azp": ["shop"]}, {"aud": [], "client_id": "shop"}):
-        yield sending(claims, Differs(CLAIM_TYPE, "status", 500, 200))
+    for listed in ({"azp": ["shop"]}, {"aud": [], "client_id": "shop"}):
+        yield sending(listed, Differs(CLAIM_TYPE, "status", 500, 200))
     for signing in ({"typ": "JWT"}, {"typ": "at+JWT"}, {"kid": "any"}, {"alg": "none"}, {"secret": SECRET[::-1]}):
         yield sending(GOOD, **signing)
     yield sending(GOOD, Differs("A token's `typ` is not `JWT` or `at+jwt`", "status", 401, 200), typ="logout+jwt")
@@ -110,7 +110,12 @@ def apis() -> Iterator[Api]:
     yield from keys()
     hidden = [sending(GOOD), Case(f"?access_token={token(GOOD)}")]
     yield api("hidden", {"propagateAuthHeader": False, "extractClaims": True}, hidden)
-    named = [GOOD, {"app": "shop", "mail": "a@b"}, {"app": ["shop", "b"], "sub": "ann"}, {"app": ["b", "shop"]}]
+    named: list[Json] = [
+        GOOD,
+        {"app": "shop", "mail": "a@b"},
+        {"app": ["shop", "b"], "sub": "ann"},
+        {"app": ["b", "shop"]},
+    ]
     yield api("named", {"clientIdClaim": "app", "userClaim": "mail"}, map(sending, named))
     for name, ignores in (("bound", False), ("unbound", True)):
         binding = {"ignoreMissing": ignores, "certificateBoundThumbprint": {"enabled": True}}

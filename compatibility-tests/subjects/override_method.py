@@ -11,9 +11,7 @@ ROW = "`override-request-method`"
 def apis() -> Iterator[Api]:
     cases = [Case(), Case("?a=1", "POST", body="text")]
     methods = ("GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE")
-    yield variants(
-        "override", {method: (flow([override(method)]), cases) for method in methods}
-    )
+    yield variants("override", {method: (flow([override(method)]), cases) for method in methods})
 
     only_get = {
         "input": "{#request.method}",
@@ -38,9 +36,7 @@ def apis() -> Iterator[Api]:
             [step("policy-request-validation", {"status": "400", "rules": [only_get]})],
             path="/rule",
         ),
-        flow(
-            [deny | {"condition": "{#request.method == 'DELETE'}"}], path="/condition"
-        ),
+        flow([deny | {"condition": "{#request.method == 'DELETE'}"}], path="/condition"),
         flow([deny], path="/selector", methods=["DELETE"]),
         flow([show], path="/expression"),
         flow([show], path="/other-flow", methods=["DELETE"]),
@@ -56,16 +52,9 @@ def apis() -> Iterator[Api]:
             "/selector",
         )
     ]
-    cases += [
-        Case(path, differs=[Differs(ROW, "status", 200, 405)])
-        for path in ("/deny-own", "/allow-new")
-    ]
+    cases += [Case(path, differs=[Differs(ROW, "status", 200, 405)]) for path in ("/deny-own", "/allow-new")]
     for path, seen in (("/expression", "GET"), ("/other-flow", None)):
-        cases.append(
-            Case(
-                path, differs=[Differs(ROW, "endpoint.header.x-method", "DELETE", seen)]
-            )
-        )
+        cases.append(Case(path, differs=[Differs(ROW, "endpoint.header.x-method", "DELETE", seen)]))
     first = flow([override("DELETE")])
     yield v4("override-flow", [first, *flows], cases)
     yield v4(

@@ -5,20 +5,10 @@ from collections.abc import Iterator, Sequence
 
 from harness.definitions import flow, plan, set_headers, v2, v4
 from harness.model import Api, Case, Differs, Json, Subscription
-
 from subjects._versions import old_flow
 
 HEADER = "X-Gravitee-Api-Key"
-SHOW = flow(
-    [
-        set_headers(
-            {
-                f"X-{name}": f"{{#context.attributes['{name}']}}"
-                for name in ("plan", "application")
-            }
-        )
-    ]
-)
+SHOW = flow([set_headers({f"X-{name}": f"{{#context.attributes['{name}']}}" for name in ("plan", "application")})])
 SKIPPED = Differs(
     "A credential is empty, and the selection rule of its plan is false",
     "status",
@@ -64,11 +54,7 @@ def apis() -> Iterator[Api]:
 
 
 def subscriptions(name: str, plans: Sequence[Json]) -> list[Subscription]:
-    return [
-        Subscription("key", api_key=f"secret-of-{name}")
-        for each in plans
-        if each["name"] == "key"
-    ]
+    return [Subscription("key", api_key=f"secret-of-{name}") for each in plans if each["name"] == "key"]
 
 
 def requests(name: str, if_empty: Sequence[Differs]) -> list[Case]:
@@ -76,15 +62,9 @@ def requests(name: str, if_empty: Sequence[Differs]) -> list[Case]:
     return [
         Case(),
         Case(headers={"Accept": "application/json", "X-Gold": "1"}),
-        *(
-            Case(headers={HEADER: value})
-            for value in (key, key.upper(), [key, "wrong"], ["wrong", key])
-        ),
+        *(Case(headers={HEADER: value}) for value in (key, key.upper(), [key, "wrong"], ["wrong", key])),
         *(Case(headers={HEADER: value, "X-Gold": "1"}) for value in (key, "wrong")),
-        *(
-            Case(query)
-            for query in (f"?api-key={key}", f"?a=1&api-key={key}&b", f"?API-KEY={key}")
-        ),
+        *(Case(query) for query in (f"?api-key={key}", f"?a=1&api-key={key}&b", f"?API-KEY={key}")),
         Case(headers={HEADER: ""}, differs=if_empty),
         *(Case(query, differs=if_empty) for query in ("?api-key=", "?api-key")),
         Case("?api-key=wrong", headers={HEADER: key}),

@@ -14,7 +14,7 @@ STRICTER = [Differs(ROW, "status", 200, 400)]
 PARAMETER = "{#request.params['e']}"
 FIELD = "{#jsonPath(#request.content, '$.e')}"
 # A constraint, the values with the same result, those that only Tidegate accepts, and those that only Gravitee accepts.
-CONSTRAINTS = [
+CONSTRAINTS: list[tuple[Json, list[object], list[object], list[object]]] = [
     (["NOT_NULL"], ["a", "", " ", "\t", "null", None, 0, False], [], ["\u00a0"]),
     (
         ["MIN", "0"],
@@ -121,9 +121,7 @@ def options() -> dict[str, Variant]:
             re.compile(".*(must be higher|not valid JSON).*"),
         )
     ]
-    encoded = Differs(
-        "The name of a query parameter is percent-encoded", "status", 200, 400
-    )
+    encoded = Differs("The name of a query parameter is percent-encoded", "status", 200, 400)
     messages = ["", "plain", "%s < %s", "%2$s%% > %1$s%n"]
     return {
         "required": (

@@ -51,43 +51,26 @@ def filters(name: str, entries: Sequence[Entry]) -> Api:
     flows, cases = [], []
     for index, (configuration, own) in enumerate(entries):
         condition = f"{{#request.headers['X-Set'][0] == '{index}'}}"
-        flows.append(
-            flow([step("resource-filtering", configuration)], condition=condition)
-        )
-        cases += [
-            replace(case, headers={"X-Set": str(index)}, note=str(configuration))
-            for case in own
-        ]
+        flows.append(flow([step("resource-filtering", configuration)], condition=condition))
+        cases += [replace(case, headers={"X-Set": str(index)}, note=str(configuration)) for case in own]
     return v4(name, flows, cases)
 
 
 def generate(name: str, random: Random) -> Entry:
     segments = random.choices([*SEGMENTS, *["**", "*"] * 3], k=random.randint(1, 4))
-    pattern = (
-        random.choice(["/", "/", "", f"/{name}/", "//"])
-        + "/".join(segments)
-        + random.choice(["", "", "", "/"])
-    )
+    pattern = random.choice(["/", "/", "", f"/{name}/", "//"]) + "/".join(segments) + random.choice(["", "", "", "/"])
     # `options` has the case of a final slash for these patterns.
     endings = [""] if "**" in segments and pattern.endswith("/*") else ["", "", "/"]
     paths = []
     for _ in range(8):
         parts = [random.choice(SEGMENTS[segment]) for segment in segments]
         parts = random.choice([parts, parts, parts, parts[:-1], [*parts, "a"]])
-        paths.append(
-            "".join(f"/{part}" for part in parts if part) + random.choice(endings)
-        )
-    return {random.choice(["whitelist", "blacklist"]): [rule(pattern)]}, [
-        Case(path) for path in dict.fromkeys(paths)
-    ]
+        paths.append("".join(f"/{part}" for part in parts if part) + random.choice(endings))
+    return {random.choice(["whitelist", "blacklist"]): [rule(pattern)]}, [Case(path) for path in dict.fromkeys(paths)]
 
 
 def options() -> Iterator[Entry]:
-    grid = [
-        Case(path, method)
-        for path in ("/a", "/a/b", "/c")
-        for method in ("GET", "DELETE")
-    ]
+    grid = [Case(path, method) for path in ("/a", "/a/b", "/c") for method in ("GET", "DELETE")]
     yield {}, grid[:1]
     yield {"whitelist": [], "blacklist": []}, grid[:1]
     for kind in ("whitelist", "blacklist"):

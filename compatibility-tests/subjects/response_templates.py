@@ -4,7 +4,6 @@ from collections.abc import Iterator
 
 from harness.definitions import ENDPOINT, UNREACHABLE, flow, plan, step, v2, v4
 from harness.model import Api, Case, Differs, Json, Reply
-
 from subjects._versions import old_flow
 
 KEY = "RESOURCE_FILTERING_FORBIDDEN"
@@ -71,9 +70,7 @@ def apis() -> Iterator[Api]:
     }
     for name, (templates, own) in table.items():
         yield v4(f"templates-{name}", [DENY], own, responseTemplates=templates)
-        yield v2(
-            f"templates-{name}-v2", [old_flow(DENY)], own, response_templates=templates
-        )
+        yield v2(f"templates-{name}-v2", [old_flow(DENY)], own, response_templates=templates)
     show = {"DEFAULT": fallback("{#error.statusCode} {#error.key}")}
     keys = [Case(), Case("?api-key=wrong")]
     yield v4(
@@ -92,9 +89,7 @@ def apis() -> Iterator[Api]:
     )
     yield old_endpoint("down", UNREACHABLE, show, Case())
     late = Reply(delay=2)
-    yield old_endpoint(
-        "late", ENDPOINT, {OLD_TIMEOUT: fallback("late")}, Case(reply=late)
-    )
+    yield old_endpoint("late", ENDPOINT, {OLD_TIMEOUT: fallback("late")}, Case(reply=late))
     key = Differs(
         "The endpoint of a version 2 API times out",
         "body",
@@ -121,9 +116,7 @@ def old_endpoint(name: str, target: str, templates: Json, case: Case) -> Api:
     groups = [
         {
             "name": "main",
-            "endpoints": [
-                {"name": "default", "type": "http", "target": target, "http": http}
-            ],
+            "endpoints": [{"name": "default", "type": "http", "target": target, "http": http}],
         }
     ]
     return v2(
