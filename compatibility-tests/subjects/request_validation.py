@@ -14,7 +14,7 @@ STRICTER = [Differs(ROW, "status", 200, 400)]
 PARAMETER = "{#request.params['e']}"
 FIELD = "{#jsonPath(#request.content, '$.e')}"
 # A constraint, the values with the same result, those that only Tidegate accepts, and those that only Gravitee accepts.
-CONSTRAINTS: list[tuple[Json, list[object], list[object], list[object]]] = [
+CONSTRAINTS: list[tuple[list[str], list[object], list[object], list[object]]] = [
     (["NOT_NULL"], ["a", "", " ", "\t", "null", None, 0, False], [], ["\u00a0"]),
     (
         ["MIN", "0"],
