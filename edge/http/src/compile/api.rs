@@ -187,7 +187,10 @@ fn compile_decrypted(
         let existing = previous.map(|previous| &previous.backend.endpoints);
         let built = endpoint::build(&object.id, api, node, ctx.scope(), rand::random(), existing);
         let endpoints = built.map_err(|error| rejection(error.path(), &error))?;
-        (ApiProtocol::compile(api, &endpoints, &plans)?, endpoints)
+        (
+            ApiProtocol::compile(api, &endpoints, &plans, ctx.scope())?,
+            endpoints,
+        )
     };
     let mut api = CompiledApi {
         id: object.id.clone(),
@@ -240,7 +243,8 @@ pub(super) fn compile_unavailable(
         push_plans: Box::default(),
         flows: Flows::default(),
         is_match_required: false,
-        protocol: ApiProtocol::compile(&api, &Endpoints::default(), &[]).unwrap_or_default(),
+        protocol: ApiProtocol::compile(&api, &Endpoints::default(), &[], ctx.scope())
+            .unwrap_or_default(),
         backend: Backend::new(&api, Endpoints::default(), cors(&api).unwrap_or_default()),
         path_mappings: PathMappings::default(),
         analytics: Analytics {

@@ -8,7 +8,9 @@ use tidegate_edge_core::{
     plan::CompiledPlan,
 };
 use tidegate_edge_messages::MessageApi;
+use tidegate_expression::{Scope, Template};
 use tidegate_model::api::{Api, ApiKind};
+use tidegate_policies::required_text;
 
 use super::mcp::McpApi;
 use crate::endpoint::Endpoints;
@@ -30,6 +32,7 @@ impl ApiProtocol {
         api: &Api,
         endpoints: &Endpoints,
         plans: &[CompiledPlan],
+        scope: &dyn Scope,
     ) -> Result<Self, ApiRejection> {
         if api.kind == ApiKind::LlmProxy {
             let all = endpoints.groups().iter().flat_map(CompiledGroup::endpoints);
@@ -40,7 +43,12 @@ impl ApiProtocol {
         let Some(mcp) = api.mcp().filter(|_| api.kind.is_proxy()) else {
             return Ok(Self::Proxy);
         };
-        let mcp = first_violation(mcp, "").map_err(|error| rejection(error.path(), &error))?;
+        let mut mcp = first_violation(mcp, "").map_err(|error| rejection(error.path(), &error))?;
+        mcp.resolve(|source| required_text(&Template::compile(source).ok()?, scope).ok())
+            .map_err(|field| ApiRejection {
+                path: "listeners".to_owned(),
+                message: format!("{field} of the MCP entrypoint does not evaluate to a URL"),
+            })?;
         Ok(Self::Mcp(Box::new(McpApi::new(api, mcp, plans))))
     }
 

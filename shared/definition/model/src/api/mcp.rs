@@ -45,6 +45,8 @@ pub struct McpConfiguration {
     pub resource: Option<String>,
     /// The issuers of those tokens.
     pub authorization_servers: Vec<String>,
+    /// Whether the entrypoint lists them. Otherwise they are those of the API's resources.
+    lists_servers: bool,
     /// The scopes that clients should ask for.
     pub scopes: Vec<String>,
     /// For `mcp`: its path below the listener's, without a slash at the end.
@@ -105,18 +107,40 @@ impl Api {
             &collector,
         ));
         if configuration.authorization_servers.is_empty() {
+            configuration.lists_servers = false;
             let resources = self.resources.iter().filter(|resource| resource.enabled);
             let urls = resources
                 .filter_map(|resource| resource.configuration["authorizationServerUrl"].as_str());
-            configuration
-                .authorization_servers
-                .extend(urls.filter(|url| is_url(url)).map(str::to_owned));
+            configuration.authorization_servers.extend(
+                urls.filter(|url| is_url_or_template(url))
+                    .map(str::to_owned),
+            );
         }
         Some(collector.finish(configuration))
     }
 }
 
 impl McpConfiguration {
+    /// Replaces the URLs that have expressions by what `evaluate` returns for them.
+    ///
+    /// # Errors
+    /// Returns the name of a field whose result is not a URL.
+    pub fn resolve(
+        &mut self,
+        evaluate: impl Fn(&str) -> Option<String>,
+    ) -> Result<(), &'static str> {
+        let url = |source: &String| evaluate(source).filter(|url| is_url(url));
+        if let Some(source) = &self.resource {
+            self.resource = Some(url(source).ok_or("resource")?);
+        }
+        let servers = Vec::from_iter(self.authorization_servers.iter().filter_map(url));
+        if self.lists_servers && servers.len() < self.authorization_servers.len() {
+            return Err("authorizationServers");
+        }
+        self.authorization_servers = servers;
+        Ok(())
+    }
+
     fn read(at: &JsonCursor<'_>) -> Self {
         const URL: &str = "an http or https URL without credentials, a query or a fragment";
         let checked_list = |name: &str, is_valid: fn(&str) -> bool, expected| {
@@ -136,8 +160,13 @@ impl McpConfiguration {
         Self {
             resource: at
                 .field(&mcp_tools::resource)
-                .and_then(|at| checked(&at, is_url, URL)),
-            authorization_servers: checked_list(&mcp_tools::authorizationServers, is_url, URL),
+                .and_then(|at| checked(&at, is_url_or_template, URL)),
+            authorization_servers: checked_list(
+                &mcp_tools::authorizationServers,
+                is_url_or_template,
+                URL,
+            ),
+            lists_servers: true,
             scopes: checked_list(
                 &mcp_tools::scopes,
                 is_path,
@@ -272,6 +301,11 @@ fn is_name(text: &str) -> bool {
 fn is_path(text: &str) -> bool {
     text.chars()
         .all(|c| c.is_ascii_graphic() && !"\"#<>?\\^`{}".contains(c))
+}
+
+/// Clients see these URLs, so they cannot come from secrets.
+fn is_url_or_template(text: &str) -> bool {
+    is_url(text) || (text.contains("{#") && !text.contains("#secrets"))
 }
 
 fn is_url(text: &str) -> bool {

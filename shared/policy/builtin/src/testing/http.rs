@@ -64,6 +64,15 @@ pub(crate) fn exchange() -> Exchange {
     Exchange::new(request, Arc::new(api), Arc::new(node), &services())
 }
 
+/// The test exchange in an environment whose dictionary `env` has these entries.
+pub(crate) fn in_environment(entries: &[(&str, &str)]) -> Exchange {
+    let mut exchange = exchange();
+    let dictionary = ValueMap::from_iter(entries.iter().copied());
+    Arc::make_mut(&mut exchange.api).dictionaries =
+        Arc::new(ValueMap::from_iter([("env", dictionary)]));
+    exchange
+}
+
 /// The test exchange with a current message.
 pub(crate) fn message_exchange(content: &[u8], headers: &[(&str, &str)]) -> Exchange {
     let mut message = Message::new(Some(content.to_vec().into()), &FixedTimeAndRandom);

@@ -6,5 +6,7 @@ mod http;
 mod kafka;
 
 pub(crate) use compile::{chain, compile, compile_error, example};
-pub(crate) use http::{exchange, failure, message_exchange, run, run_with, services};
+pub(crate) use http::{
+    exchange, failure, in_environment, message_exchange, run, run_with, services,
+};
 pub(crate) use kafka::{apply, bind, connection, names, record};

@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use crate::access::jwt::Signature;
 use crate::configuration::null_as_default;
+use crate::support::environment::{EnvironmentFields, Field};
 
 /// Claims and signing settings of the token.
 #[derive(Clone, Default, Deserialize, JsonSchema)]
@@ -24,6 +25,7 @@ pub struct GenerateJwtConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "String")]
     #[schemars(extend("x-sensitive" = true))]
+    #[schemars(extend("x-secret-references" = true))]
     pub content: String,
     /// Name of the key in its store; the first key if absent.
     #[schemars(extend("x-applies" = {"with": "keyResolver", "values": ["JKS", "PKCS12"]}))]
@@ -31,10 +33,12 @@ pub struct GenerateJwtConfig {
     /// Password of the key store.
     #[schemars(extend("x-secret" = true))]
     #[schemars(extend("x-applies" = {"with": "keyResolver", "values": ["JKS", "PKCS12"]}))]
+    #[schemars(extend("x-secret-references" = true))]
     pub storepass: Option<String>,
     /// Password of the key in a Java key store; the store's if absent.
     #[schemars(extend("x-secret" = true))]
     #[schemars(extend("x-applies" = {"with": "keyResolver", "values": ["JKS", "PKCS12"]}))]
+    #[schemars(extend("x-secret-references" = true))]
     pub keypass: Option<String>,
     /// Key ID for the token's header.
     pub kid: Option<String>,
@@ -141,4 +145,24 @@ pub struct ClaimConfig {
     /// Value with expressions; an expression alone keeps its type.
     #[serde(default)]
     pub value: Option<String>,
+}
+
+impl GenerateJwtConfig {
+    /// Returns whether `content` is the path of a file.
+    pub(super) fn has_key_file(&self) -> bool {
+        self.key_resolver != KeyResolver::Inline && self.signature.secret_algorithm().is_none()
+    }
+}
+
+impl EnvironmentFields for GenerateJwtConfig {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        let is_inline = !self.has_key_file();
+        vec![
+            Field::new("content", is_inline.then_some(&mut self.content), ""),
+            Field::new("alias", self.alias.as_mut(), ""),
+            Field::new("storepass", self.storepass.as_mut(), ""),
+            Field::new("keypass", self.keypass.as_mut(), ""),
+            Field::new("kid", self.kid.as_mut(), ""),
+        ]
+    }
 }

@@ -18,10 +18,21 @@ pub(super) struct SigningKey {
 }
 
 impl SigningKey {
+    /// Reads the key's file, if it has one and this is the edge.
+    pub(super) fn read_file(
+        config: &GenerateJwtConfig,
+        files: Option<&dyn Files>,
+    ) -> Result<Option<Vec<u8>>, ConfigError> {
+        let path = config.content.trim();
+        let files = files.filter(|_| config.has_key_file() && !path.is_empty());
+        let content = files.map(|files| files.read(path)).transpose();
+        content.map_err(|error| invalid_key(format!("{path:?}: {error}"), config.signature))
+    }
+
     /// Loads the key. Returns `None` if it is in a file that only the edge can read.
     pub(super) fn load(
         config: &GenerateJwtConfig,
-        files: Option<&dyn Files>,
+        file: Option<&[u8]>,
     ) -> Result<Option<Self>, ConfigError> {
         let signature = config.signature;
         if config.content.trim().is_empty() {
@@ -39,20 +50,16 @@ impl SigningKey {
         let key = match config.key_resolver {
             KeyResolver::Inline => from_pem(&config.content, signature),
             resolver => {
-                let Some(files) = files else {
+                let Some(content) = file else {
                     return Ok(None);
                 };
-                let path = config.content.trim();
-                let content = files
-                    .read(path)
-                    .map_err(|error| invalid_key(format!("{path:?}: {error}"), signature))?;
                 if resolver == KeyResolver::Pem {
-                    let text = String::from_utf8(content).map_err(|_error| {
+                    let text = str::from_utf8(content).map_err(|_error| {
                         invalid_key("a file that is not UTF-8 text", signature)
                     })?;
-                    from_pem(&text, signature)
+                    from_pem(text, signature)
                 } else {
-                    from_store(&content, config)
+                    from_store(content, config)
                 }
             }
         };

@@ -6,7 +6,7 @@ use base64::{
 };
 use http::StatusCode;
 use serde_json::{Map, Value as Json, json};
-use tidegate_expression::{Requirements, Text, TimeAndRandom, Value};
+use tidegate_expression::{Text, TimeAndRandom, Value};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
     Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress, Protection, Services,
@@ -18,6 +18,7 @@ use super::{
     key::SigningKey,
     signer::Signer,
 };
+use crate::support::environment::{EnvironmentFields, PerEnvironment};
 
 /// Attribute that gets the token.
 pub const GENERATED: Text = Text::constant("jwt.generated");
@@ -38,24 +39,23 @@ impl PolicyKind for GenerateJwt {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] =
+        &[Check::NewSetting(EnvironmentFields::has_expressions)];
     type Config = GenerateJwtConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        let key = SigningKey::load(&config, ctx.files)?;
-        let wants_chain = config.x509_certificate_chain == CertificateChain::X5c;
-        let chain: &[Vec<u8>] = match &key {
-            Some(key) if wants_chain => &key.chain,
-            _ => &[],
-        };
-        let header = header(&config, chain);
-        let mut needs = Requirements::NONE;
+        let file = SigningKey::read_file(&config, ctx.files)?;
+        let key = PerEnvironment::compile(config.clone(), move |config| {
+            let key = SigningKey::load(&config, file.as_deref())?;
+            let wants_chain = config.x509_certificate_chain == CertificateChain::X5c;
+            Ok(key.map(|key| TokenKey {
+                header: header(&config, if wants_chain { &key.chain } else { &[] }),
+                signer: key.signer,
+            }))
+        })?;
+        let mut needs = key.needs();
         let claims = Claims::compile(&config, &mut needs)?;
-        let policy = JwtGenerator {
-            header,
-            signer: key.map(|key| key.signer),
-            claims,
-        };
+        let policy = JwtGenerator { key, claims };
         Ok(Compiled::asynchronous(policy, needs))
     }
 }
@@ -74,11 +74,15 @@ fn header(config: &GenerateJwtConfig, chain: &[Vec<u8>]) -> String {
     URL_SAFE_NO_PAD.encode(Json::Object(header).to_string())
 }
 
+struct TokenKey {
+    header: String,
+    signer: Signer,
+}
+
 #[derive(Debug)]
 struct JwtGenerator {
-    header: String,
     /// `None` if the configuration was compiled only for validation.
-    signer: Option<Signer>,
+    key: PerEnvironment<Option<TokenKey>>,
     claims: Claims,
 }
 
@@ -88,9 +92,10 @@ impl JwtGenerator {
         exchange: &Exchange,
         time_and_random: &dyn TimeAndRandom,
     ) -> Result<String, String> {
-        let signer = self.signer.as_ref().ok_or("the key was not read")?;
+        let key = self.key.get(exchange)?;
+        let TokenKey { header, signer } = Option::as_ref(&key).ok_or("the key was not read")?;
         let claims = self.claims.evaluate(exchange, time_and_random)?.to_string();
-        let mut token = format!("{}.{}", self.header, URL_SAFE_NO_PAD.encode(claims));
+        let mut token = format!("{header}.{}", URL_SAFE_NO_PAD.encode(claims));
         let signature = signer
             .sign(token.as_bytes())
             .map_err(|error| error.to_string())?;

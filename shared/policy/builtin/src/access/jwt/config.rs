@@ -64,6 +64,7 @@ pub struct JwtConfig {
     /// Validation of the token's `typ` header.
     pub token_typ_validation: Option<TypConfig>,
     /// Check against a list of revoked tokens.
+    #[schemars(extend("x-secret-references" = true))]
     pub revocation_check: Option<RevocationConfig>,
 }
 
@@ -134,6 +135,7 @@ pub struct RevocationConfig {
     pub revocation_claim: Option<String>,
     /// URL of the list: plain text with a value in each line.
     #[schemars(extend("x-applies" = {"with": "enabled", "values": ["true"]}))]
+    #[schemars(extend("x-secret-references" = true))]
     pub revocation_list_url: Option<String>,
     /// Seconds after which the list is fetched again. Default 300.
     #[schemars(extend("default" = 300))]
@@ -149,6 +151,7 @@ pub struct RevocationConfig {
     /// Whether the list is fetched through the proxy of the edge.
     pub use_system_proxy: Option<bool>,
     /// Authentication for the list's URL.
+    #[schemars(extend("x-secret-references" = true))]
     pub auth: Option<ListSecurity>,
 }
 
@@ -163,9 +166,11 @@ pub struct ListSecurity {
     pub kind: ListSecurityKind,
     /// Username and password, for `basic`.
     #[schemars(extend("x-applies" = {"with": "type", "values": ["basic"]}))]
+    #[schemars(extend("x-secret-references" = true))]
     pub basic: Option<ListUser>,
     /// A bearer token, for `token`.
     #[schemars(extend("x-applies" = {"with": "type", "values": ["token"]}))]
+    #[schemars(extend("x-secret-references" = true))]
     pub token: Option<ListToken>,
 }
 
@@ -187,9 +192,11 @@ pub enum ListSecurityKind {
 #[serde(rename_all = "camelCase", default)]
 pub struct ListUser {
     /// The username.
+    #[schemars(extend("x-secret-references" = true))]
     pub username: Option<String>,
     /// The password.
     #[schemars(extend("x-secret" = true))]
+    #[schemars(extend("x-secret-references" = true))]
     pub password: Option<String>,
 }
 
@@ -199,6 +206,7 @@ pub struct ListUser {
 pub struct ListToken {
     /// The token.
     #[schemars(extend("x-secret" = true))]
+    #[schemars(extend("x-secret-references" = true))]
     pub value: Option<String>,
 }
 

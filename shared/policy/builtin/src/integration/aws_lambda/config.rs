@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::configuration::null_as_default;
+use crate::support::environment::{EnvironmentFields, Field};
 use crate::support::variables::VariableConfig;
 
 /// Invokes an AWS Lambda function in addition to or instead of the endpoint.
@@ -71,4 +72,14 @@ pub enum LogType {
     None,
     /// The tail of the log.
     Tail,
+}
+
+impl EnvironmentFields for AwsLambdaConfig {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        vec![
+            Field::new("region", self.region.as_mut(), ""),
+            Field::new("endpoint", self.endpoint.as_mut(), ""),
+            Field::new("qualifier", self.qualifier.as_mut(), ""),
+        ]
+    }
 }

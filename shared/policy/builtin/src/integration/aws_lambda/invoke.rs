@@ -201,7 +201,7 @@ fn use_as_response(half: MessageSide, exchange: &mut Exchange, response: http::R
     }
 }
 
-fn invalid_response(cause: impl std::fmt::Display) -> Outcome {
+pub(super) fn invalid_response(cause: impl std::fmt::Display) -> Outcome {
     Outcome::fail(
         Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
             .with_key(INVALID_RESPONSE)

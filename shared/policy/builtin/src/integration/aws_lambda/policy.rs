@@ -10,9 +10,12 @@ use tidegate_policy::{
 
 use super::{
     config::{AwsLambdaConfig, InvocationType, LogType},
-    invoke::Lambda,
+    invoke::{Lambda, invalid_response},
 };
-use crate::support::{half::on_either_half, outbound::absolute, variables::Variables};
+use crate::support::{
+    environment::EnvironmentFields, environment_step::per_environment, half::on_either_half,
+    outbound::absolute, variables::Variables,
+};
 
 /// Error key used when the function or the service failed, or did not respond.
 pub const INVALID_RESPONSE: &str = "AWS_LAMBDA_INVALID_RESPONSE";
@@ -42,10 +45,19 @@ impl PolicyKind for AwsLambda {
         protection: Protection::Custom,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Support(unsupported),
+        Check::NewSetting(EnvironmentFields::has_expressions),
+    ];
     type Config = AwsLambdaConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        per_environment(config, Self::compile_resolved, invalid_response)
+    }
+}
+
+impl AwsLambda {
+    fn compile_resolved(config: AwsLambdaConfig) -> Result<Compiled, ConfigError> {
         let mut needs = Requirements::NONE;
         let mut template = |path: &str, source: Option<&str>| {
             let template = ConfigError::template(path, source.unwrap_or_default())?;
