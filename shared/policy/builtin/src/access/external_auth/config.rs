@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::configuration::null_as_default;
+use crate::support::environment::{EnvironmentFields, Field};
 
 /// Asks a service whether a request may pass.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -21,13 +22,15 @@ pub struct ExternalAuthConfig {
     #[schemars(extend("default" = "http"))]
     pub protocol: Option<AuthProtocol>,
     /// The URL of the service, with `http` or `https`; for gRPC also `grpc` or `grpcs`.
+    #[schemars(extend("x-secret-references" = true))]
     pub target: String,
     /// Milliseconds that the call may take. Default 1000.
     #[schemars(range(min = 1, max = 60_000), extend("default" = 1000))]
     pub timeout: Option<u64>,
     /// PEM certificates that are trusted besides those of the system.
+    #[schemars(extend("x-secret-references" = true))]
     pub trusted_certificates: Option<String>,
-    /// The settings for `http`.
+    /// The settings for `http` and `forward-auth`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<HttpAuthConfig>")]
     pub http: HttpAuthConfig,
@@ -52,6 +55,9 @@ pub enum AuthProtocol {
     /// With `envoy.service.auth.v3.Authorization/Check`.
     #[serde(alias = "GRPC")]
     Grpc,
+    /// With a GET of `target`, whose headers describe the request, as Traefik and nginx do.
+    #[serde(rename = "forward-auth")]
+    ForwardAuth,
 }
 
 /// The settings for HTTP.
@@ -59,13 +65,22 @@ pub enum AuthProtocol {
 #[serde(rename_all = "camelCase", default)]
 pub struct HttpAuthConfig {
     /// A prefix for the path of the request.
-    #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc"]}))]
+    #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc", "forward-auth"]}))]
     pub path: Option<String>,
-    /// The headers that are sent besides `Host` and `Authorization`.
+    /// The headers that are sent besides those of the protocol, such as `Authorization`.
     #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc"]}))]
     pub allowed_headers: Option<Vec<String>>,
     /// The headers that are copied from the service's response to the request. The client's are removed.
     pub allowed_response_headers: Option<Vec<String>>,
+    /// The statuses, from 200 to 299, that allow the request. By default 200, and with `forward-auth` all of them.
+    #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc"]}))]
+    pub allowed_statuses: Option<Vec<u16>>,
+    /// The headers that are copied from an allowing response to the client's. By default none, and with `forward-auth` `Set-Cookie`.
+    #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc"]}))]
+    pub allowed_client_headers: Option<Vec<String>>,
+    /// The URL or path to which a browser is redirected when the service responds with 401.
+    #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc"]}))]
+    pub sign_in_url: Option<String>,
 }
 
 /// The settings for gRPC.
@@ -86,4 +101,29 @@ pub struct ForwardBody {
     /// The largest body in bytes; a longer one is rejected. With 0, the default, no body is sent.
     #[schemars(extend("default" = 0))]
     pub max_size: Option<u32>,
+}
+
+impl ExternalAuthConfig {
+    pub(super) fn has_new_setting(&self) -> bool {
+        self.protocol == Some(AuthProtocol::ForwardAuth)
+            || self.http.allowed_statuses.is_some()
+            || self.http.allowed_client_headers.is_some()
+            || self.http.sign_in_url.is_some()
+            || self.has_expressions()
+    }
+}
+
+impl EnvironmentFields for ExternalAuthConfig {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        vec![
+            Field::new("target", Some(&mut self.target), "https://service.invalid"),
+            Field::new(
+                "trustedCertificates",
+                self.trusted_certificates.as_mut(),
+                "",
+            ),
+            Field::new("http.path", self.http.path.as_mut(), ""),
+            Field::new("http.signInUrl", self.http.sign_in_url.as_mut(), "/"),
+        ]
+    }
 }

@@ -4,7 +4,7 @@ use http::{
     HeaderMap, HeaderName,
     header::{CONNECTION, CONTENT_LENGTH, HOST, TE, TRAILER, TRANSFER_ENCODING, UPGRADE},
 };
-use tidegate_policy::{Exchange, ExchangeRequest, Outcome, Response, are_lookalike_names};
+use tidegate_policy::{Exchange, ExchangeRequest, Outcome, Response};
 
 use super::query;
 
@@ -79,18 +79,9 @@ impl Decision {
     }
 }
 
-/// Removes a header of the client in all its spellings, unless it is reserved.
+/// Removes a header of the client in all its spellings and as a trailer, unless it is reserved.
 pub(super) fn remove_header(request: &mut ExchangeRequest, name: &HeaderName) {
-    if RESERVED.contains(name) {
-        return;
-    }
-    request.headers.discard(name);
-    // An endpoint may read the client's `X_User` as `X-User`, or the other way round.
-    let alike = request
-        .headers
-        .names()
-        .filter(|other| are_lookalike_names(name.as_ref(), other));
-    for other in Vec::from_iter(alike.filter_map(|other| HeaderName::from_bytes(other).ok())) {
-        request.headers.discard(&other);
+    if !RESERVED.contains(name) {
+        request.remove_header(name);
     }
 }

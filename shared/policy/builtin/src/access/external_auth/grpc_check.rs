@@ -5,29 +5,25 @@ use std::{collections::BTreeMap, net::SocketAddr};
 use bytes::Bytes;
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, Version,
-    header::{CONTENT_LENGTH, CONTENT_TYPE, COOKIE, TE},
+    header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, COOKIE, TE},
 };
 use prost::Message as _;
-use tidegate_policy::{ExchangeRequest, Response};
+use tidegate_policy::Response;
 
 use super::{
+    checked_request::CheckedRequest,
     decision::{Changes, Decision},
     ext_authz::{
         Address, AttributeContext, CheckRequest, CheckResponse, HeaderValueOption, HttpRequest,
-        Peer, Request, SocketAddress, Timestamp,
+        OkResponse, Peer, Request, SocketAddress, Timestamp,
     },
 };
 
 pub(super) const METHOD_PATH: &str = "/envoy.service.auth.v3.Authorization/Check";
 
-/// Builds the call. It has the headers `allowed`, or all if there are none. `target` is the path with the query.
-pub(super) fn request(
-    uri: &Uri,
-    allowed: &[HeaderName],
-    request: &ExchangeRequest,
-    target: &str,
-    body: Option<&Bytes>,
-) -> http::Request<Bytes> {
+/// Returns the headers `allowed`, or all if there are none.
+fn sent_headers(allowed: &[HeaderName], checked: &CheckedRequest<'_>) -> BTreeMap<String, String> {
+    let request = checked.request;
     let mut headers = BTreeMap::<String, String>::new();
     for (name, value) in request
         .headers
@@ -41,8 +37,27 @@ pub(super) fn request(
             .and_modify(|joined| joined.extend([separator, &value]))
             .or_insert_with(|| value.into_owned());
     }
+    let present = request.headers.keys().filter(|_| allowed.is_empty());
+    for name in present.chain(allowed) {
+        headers.extend(
+            checked
+                .description(name)
+                .map(|value| (name.to_string(), value)),
+        );
+    }
+    headers
+}
+
+/// Builds the call. It has the headers `allowed`, or all if there are none.
+pub(super) fn request(
+    uri: &Uri,
+    allowed: &[HeaderName],
+    checked: &CheckedRequest<'_>,
+) -> http::Request<Bytes> {
+    let (request, target, body) = (checked.request, checked.target.as_str(), checked.body);
+    let mut headers = sent_headers(allowed, checked);
     let (method, host, scheme) = (
-        request.method.as_str(),
+        checked.method.as_str(),
         request.host(),
         request.client_scheme(),
     );
@@ -147,7 +162,12 @@ pub(super) fn decision(
     if checked.error_response.is_some() {
         return Err("the service reports an error".to_owned());
     }
-    if checked.status.is_some_and(|status| status.code != 0) || checked.denied_response.is_some() {
+    if checked
+        .status
+        .as_ref()
+        .is_some_and(|status| status.code != 0)
+        || checked.denied_response.is_some()
+    {
         let denied = checked.denied_response.unwrap_or_default();
         let status = denied
             .status
@@ -160,14 +180,30 @@ pub(super) fn decision(
             body: denied.body,
         })));
     }
-    let ok = checked.ok_response.unwrap_or_default();
+    if checked.status.is_none() && checked.ok_response.is_none() {
+        return Err("the response has no decision".to_owned());
+    }
+    allowing(checked.ok_response.unwrap_or_default(), allowed)
+}
+
+fn allowing(ok: OkResponse, allowed: &[HeaderName]) -> Result<Decision, String> {
+    // The client's value must not stand in for one that the service may not set. Its credentials stay.
+    let unlisted = ok
+        .headers
+        .iter()
+        .filter_map(|option| option.header.key.parse::<HeaderName>().ok())
+        .filter(|name| {
+            !(allowed.is_empty()
+                || allowed.contains(name)
+                || [AUTHORIZATION, COOKIE].contains(name))
+        });
+    let removed = ok
+        .headers_to_remove
+        .iter()
+        .filter_map(|name| name.parse::<HeaderName>().ok());
     Ok(Decision::Allow(Box::new(Changes {
+        removed_headers: removed.chain(unlisted).collect(),
         set_headers: header_map(ok.headers, allowed)?,
-        removed_headers: ok
-            .headers_to_remove
-            .iter()
-            .filter_map(|name| name.parse().ok())
-            .collect(),
         response_headers: header_map(ok.response_headers_to_add, &[])?,
         set_parameters: ok
             .query_parameters_to_set

@@ -1,82 +1,68 @@
-//! The check as an HTTP request with the client's method and path.
+//! The check as an HTTP request.
 
 use bytes::Bytes;
-use http::{
-    HeaderName, HeaderValue, StatusCode,
-    header::{AUTHORIZATION, HOST},
-};
-use tidegate_policy::{ExchangeRequest, Response};
+use http::{HeaderName, HeaderValue, Method, Uri, header::HOST};
 
-use super::decision::{Changes, Decision};
+use super::checked_request::CheckedRequest;
 use crate::support::outbound::absolute;
 
-/// Builds the request for `url`, with the headers `allowed`.
-pub(super) fn request(
-    url: &str,
-    allowed: &[HeaderName],
-    request: &ExchangeRequest,
-    body: Option<&Bytes>,
+/// What services for Traefik's `forwardAuth` and for nginx's `auth_request` read.
+pub(super) const FORWARD_AUTH_HEADERS: [&str; 12] = [
+    "accept",
+    "cookie",
+    "x-forwarded-for",
+    "x-forwarded-host",
+    "x-forwarded-method",
+    "x-forwarded-proto",
+    "x-forwarded-uri",
+    "x-original-method",
+    "x-original-uri",
+    "x-original-url",
+    "x-real-ip",
+    "x-requested-with",
+];
+
+/// Builds a call with the request's method and host, and its target below `base`.
+pub(super) fn repeated(
+    base: &str,
+    sent: &[HeaderName],
+    checked: &CheckedRequest<'_>,
 ) -> Result<http::Request<Bytes>, String> {
-    let mut call = http::Request::new(body.cloned().unwrap_or_default());
-    (*call.method_mut(), *call.uri_mut()) = (request.method.clone(), absolute(url)?);
-    let further = allowed.iter().filter(|name| **name != AUTHORIZATION);
-    for name in further.chain(&[AUTHORIZATION]) {
-        for value in request
-            .headers
-            .find_all(name)
-            .filter_map(|value| HeaderValue::from_bytes(value).ok())
-        {
-            call.headers_mut().append(name, value);
-        }
-    }
-    // The client's own values of these prove nothing.
-    for name in allowed {
-        let known = match name.as_str() {
-            "x-forwarded-for" => request.remote_address.to_string(),
-            "x-forwarded-proto" => request.client_scheme().to_owned(),
-            _ => continue,
-        };
-        call.headers_mut().extend(
-            HeaderValue::try_from(known)
-                .ok()
-                .map(|value| (Some(name.clone()), value)),
-        );
-    }
-    if let Some(host) = HeaderValue::from_str(request.host())
-        .ok()
-        .filter(|host| !host.is_empty())
-    {
-        call.headers_mut().insert(HOST, host);
+    let mut call = described(
+        absolute(&format!("{base}{}", checked.target))?,
+        sent,
+        checked,
+    )?;
+    *call.method_mut() = Method::clone(checked.method);
+    let host = checked.request.host();
+    if !host.is_empty() {
+        call.headers_mut()
+            .insert(HOST, value(&HOST, host.as_bytes())?);
     }
     Ok(call)
 }
 
-/// Reads the service's decision, or returns why there is none. It may set the headers `allowed`.
-pub(super) fn decision(
-    response: http::Response<Bytes>,
-    allowed: &[HeaderName],
-) -> Result<Decision, String> {
-    let (
-        http::response::Parts {
-            status, headers, ..
-        },
-        body,
-    ) = response.into_parts();
-    if status.is_server_error() || status.is_informational() {
-        return Err(format!("status {status}"));
-    }
-    if status != StatusCode::OK {
-        return Ok(Decision::Deny(Box::new(Response {
-            status,
-            headers,
-            body,
-        })));
-    }
-    let mut changes = Box::<Changes>::default();
-    for name in allowed {
-        for value in headers.get_all(name) {
-            changes.set_headers.append(name, value.clone());
+/// Builds a GET of `url` with the headers `sent`.
+pub(super) fn described(
+    url: Uri,
+    sent: &[HeaderName],
+    checked: &CheckedRequest<'_>,
+) -> Result<http::Request<Bytes>, String> {
+    let mut call = http::Request::new(checked.body.cloned().unwrap_or_default());
+    *call.uri_mut() = url;
+    for name in sent {
+        if let Some(text) = checked.description(name) {
+            call.headers_mut()
+                .insert(name, value(name, text.as_bytes())?);
+            continue;
+        }
+        for bytes in checked.request.headers.find_all(name) {
+            call.headers_mut().append(name, value(name, bytes)?);
         }
     }
-    Ok(Decision::Allow(changes))
+    Ok(call)
+}
+
+fn value(name: &HeaderName, bytes: &[u8]) -> Result<HeaderValue, String> {
+    HeaderValue::from_bytes(bytes).map_err(|_error| format!("cannot send the header {name}"))
 }

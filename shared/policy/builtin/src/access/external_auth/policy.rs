@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http::{
-    HeaderName, StatusCode, Uri,
+    HeaderName, StatusCode,
     header::{AUTHORIZATION, COOKIE},
 };
 use percent_encoding::percent_decode_str;
@@ -15,12 +15,16 @@ use tidegate_policy::{
 };
 
 use super::{
-    config::{AuthProtocol, ExternalAuthConfig},
+    checked_request::CheckedRequest,
+    config::ExternalAuthConfig,
     decision::{Decision, remove_header},
-    grpc_check, http_check,
+    grpc_check,
+    header_names::header_names,
+    http_check,
     principal::principal,
+    service::Service,
 };
-use crate::support::outbound::{absolute, trusted_certificates};
+use crate::support::{environment_step::per_environment, outbound::trusted_certificates};
 
 const UNAVAILABLE: &str = "EXTERNAL_AUTH_UNAVAILABLE";
 const BODY_TOO_LARGE: &str = "EXTERNAL_AUTH_BODY_TOO_LARGE";
@@ -28,7 +32,6 @@ const INVALID_PATH: &str = "EXTERNAL_AUTH_INVALID_PATH";
 
 const TIMEOUT_MS_MAX: u64 = 60_000;
 const RESPONSE_BYTES_MAX: u64 = 256 * 1024;
-const HEADER_NAMES_MAX: usize = 64;
 
 /// The `external-auth` policy.
 #[derive(Debug)]
@@ -43,10 +46,19 @@ impl PolicyKind for ExternalAuth {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] =
+        &[Check::NewSetting(ExternalAuthConfig::has_new_setting)];
     type Config = ExternalAuthConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        per_environment(config, Self::compile_resolved, |cause| {
+            Outcome::fail(unavailable(cause))
+        })
+    }
+}
+
+impl ExternalAuth {
+    fn compile_resolved(config: ExternalAuthConfig) -> Result<Compiled, ConfigError> {
         let timeout_ms = config.timeout.unwrap_or(1000);
         if !(1..=TIMEOUT_MS_MAX).contains(&timeout_ms) {
             return Err(ConfigError::new(
@@ -57,7 +69,7 @@ impl PolicyKind for ExternalAuth {
         }
         let service = Service::compile(&config)?;
         let (section, sent, owned, also_owned) = match service {
-            Service::Http { .. } => (
+            Service::Http { .. } | Service::ForwardAuth { .. } => (
                 "http",
                 config.http.allowed_headers,
                 config.http.allowed_response_headers,
@@ -73,7 +85,7 @@ impl PolicyKind for ExternalAuth {
         let mut owned = header_names(owned, &format!("{section}.allowedResponseHeaders"))?;
         let may_set_any = owned.is_empty();
         // The endpoint trusts these too. An invalid name, which no client can send, must not stop a deployed API.
-        for name in also_owned.unwrap_or_default().iter().take(HEADER_NAMES_MAX) {
+        for name in also_owned.unwrap_or_default() {
             let name = name
                 .trim()
                 .parse::<HeaderName>()
@@ -88,10 +100,11 @@ impl PolicyKind for ExternalAuth {
                 response_bytes_max: RESPONSE_BYTES_MAX,
                 is_http2: matches!(service, Service::Grpc { .. }),
                 trusted_certificates: trusted_certificates(config.trusted_certificates.as_deref())?,
+                tolerates_duplicates: true,
                 ..CallOptions::default()
             }),
+            sent: service.sent_headers(header_names(sent, &format!("{section}.allowedHeaders"))?),
             service,
-            sent: header_names(sent, &format!("{section}.allowedHeaders"))?,
             owned,
             may_set_any,
             body_bytes_max: config.forward_body.max_size.unwrap_or(0) as usize,
@@ -104,87 +117,10 @@ impl PolicyKind for ExternalAuth {
     }
 }
 
-fn header_names(names: Option<Vec<String>>, path: &str) -> Result<Vec<HeaderName>, ConfigError> {
-    let names = names.unwrap_or_default();
-    if names.len() > HEADER_NAMES_MAX {
-        return Err(ConfigError::new(
-            path,
-            format!("{} names", names.len()),
-            format!("at most {HEADER_NAMES_MAX}"),
-        ));
-    }
-    let mut parsed = Vec::new();
-    for (index, name) in names.iter().enumerate() {
-        let invalid = |_error| {
-            ConfigError::new(
-                format!("{path}[{index}]"),
-                format!("{name:?}"),
-                "a header name",
-            )
-        };
-        let name: HeaderName = name.trim().parse().map_err(invalid)?;
-        if !parsed.contains(&name) {
-            parsed.push(name);
-        }
-    }
-    Ok(parsed)
-}
-
-enum Service {
-    /// The path of a request is appended to `base`.
-    Http {
-        base: String,
-    },
-    Grpc {
-        method: Uri,
-    },
-}
-
-impl Service {
-    fn compile(config: &ExternalAuthConfig) -> Result<Self, ConfigError> {
-        let target = config.target.trim().trim_end_matches('/');
-        let invalid = |expected| ConfigError::new("target", format!("{target:?}"), expected);
-        if config.protocol == Some(AuthProtocol::Grpc) {
-            let origin = target
-                .strip_prefix("grpc")
-                .map_or_else(|| target.to_owned(), |rest| format!("http{rest}"));
-            let method = absolute(&(origin + grpc_check::METHOD_PATH)).ok();
-            let method = method.filter(|method| method.path() == grpc_check::METHOD_PATH);
-            let method =
-                method.ok_or_else(|| invalid("a URL without a path, such as grpc://auth:9001"))?;
-            return Ok(Self::Grpc { method });
-        }
-        let is_base = |url: &str| absolute(url).is_ok() && !url.contains(['?', '#', '{']);
-        if !is_base(target) {
-            return Err(invalid(
-                "a URL without a query or expressions, such as http://auth:4180",
-            ));
-        }
-        let prefix = config
-            .http
-            .path
-            .as_deref()
-            .unwrap_or_default()
-            .trim()
-            .trim_matches('/');
-        let base = format!("{target}/{prefix}")
-            .trim_end_matches('/')
-            .to_owned();
-        if !is_base(&base) {
-            return Err(ConfigError::new(
-                "http.path",
-                format!("{prefix:?}"),
-                "a path without a query",
-            ));
-        }
-        Ok(Self::Http { base })
-    }
-}
-
 struct AuthStep {
     service: Service,
     options: Arc<CallOptions>,
-    /// The headers that are sent to the service.
+    /// The headers that are sent to the service; all if there are none.
     sent: Vec<HeaderName>,
     /// The headers that only the service may set.
     owned: Vec<HeaderName>,
@@ -196,11 +132,7 @@ struct AuthStep {
 
 impl AuthStep {
     fn is_sent(&self, name: &HeaderName) -> bool {
-        self.sent.contains(name)
-            || match self.service {
-                Service::Http { .. } => name == AUTHORIZATION,
-                Service::Grpc { .. } => self.sent.is_empty(),
-            }
+        self.sent.is_empty() || self.sent.contains(name)
     }
 
     /// Returns the body to send, or why the request cannot be checked.
@@ -217,6 +149,15 @@ impl AuthStep {
                 INVALID_PATH,
                 "The path has a dot segment",
             )
+        } else if request.path.raw().starts_with("//")
+            && matches!(self.service, Service::ForwardAuth { .. })
+        {
+            // A service that parses `X-Forwarded-Uri` as a URL takes the first segment for a host.
+            (
+                StatusCode::BAD_REQUEST,
+                INVALID_PATH,
+                "The path starts with two slashes",
+            )
         } else if body.is_some_and(|body| body.len() > self.body_bytes_max) {
             (
                 StatusCode::PAYLOAD_TOO_LARGE,
@@ -231,33 +172,57 @@ impl AuthStep {
         ))
     }
 
+    /// If a step has chosen another method for the endpoint, the service must allow both.
     async fn decide(
         &self,
-        request: &ExchangeRequest,
-        body: Option<&Bytes>,
+        exchange: &Exchange,
         services: &Services,
     ) -> Result<Decision, Box<Failure>> {
-        let target = match request.query.to_text() {
-            Some(query) => format!("{}?{query}", request.path.raw()),
-            None => request.path.raw().to_owned(),
+        let (request, overridden) = (&exchange.request, exchange.overridden_method());
+        let checked = CheckedRequest {
+            request,
+            method: &request.method,
+            target: match request.query.to_text() {
+                Some(query) => format!("{}?{query}", request.path.raw()),
+                None => request.path.raw().to_owned(),
+            },
+            body: self.body(request)?,
         };
+        let decision = self.call(&checked, services).await?;
+        if let (Decision::Allow(_), Some(method)) = (&decision, &overridden) {
+            let second = self
+                .call(&CheckedRequest { method, ..checked }, services)
+                .await?;
+            if matches!(second, Decision::Deny(_)) {
+                return Ok(second);
+            }
+        }
+        Ok(decision)
+    }
+
+    async fn call(
+        &self,
+        checked: &CheckedRequest<'_>,
+        services: &Services,
+    ) -> Result<Decision, Box<Failure>> {
         let request = match &self.service {
-            Service::Http { base } => {
-                http_check::request(&format!("{base}{target}"), &self.sent, request, body)
-                    .map_err(unavailable)?
+            Service::Http { base, .. } => http_check::repeated(base, &self.sent, checked),
+            Service::ForwardAuth { url, .. } => {
+                http_check::described(url.clone(), &self.sent, checked)
             }
-            Service::Grpc { method } => {
-                grpc_check::request(method, &self.sent, request, &target, body)
-            }
+            Service::Grpc { method } => Ok(grpc_check::request(method, &self.sent, checked)),
         };
+        let request = request.map_err(unavailable)?;
         let options = Arc::clone(&self.options);
         let response = services.http.send(OutboundCall { request, options }).await;
         let response = response.map_err(|error| match error {
             CallError::Overloaded(shed) => shed.into(),
             other => unavailable(other),
         })?;
-        let decision = match self.service {
-            Service::Http { .. } => http_check::decision(response, &self.owned),
+        let decision = match &self.service {
+            Service::Http { rules, .. } | Service::ForwardAuth { rules, .. } => {
+                rules.decision(response, &self.owned, checked.request)
+            }
             Service::Grpc { .. } if self.may_set_any => grpc_check::decision(&response, &[]),
             Service::Grpc { .. } => grpc_check::decision(&response, &self.owned),
         };
@@ -279,10 +244,7 @@ impl AsyncPolicy for AuthStep {
             for name in self.owned.iter().filter(|name| !is_read(name)) {
                 remove_header(&mut exchange.request, name);
             }
-            let decided = match self.body(&exchange.request) {
-                Ok(body) => self.decide(&exchange.request, body, services).await,
-                Err(failure) => return Outcome::Fail(failure),
-            };
+            let decided = self.decide(exchange, services).await;
             if let Ok(Decision::Allow(changes)) = &decided {
                 let caller = principal(
                     &exchange.request.headers,

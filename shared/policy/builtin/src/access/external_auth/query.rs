@@ -1,6 +1,6 @@
 //! The query after a service has set and removed parameters.
 
-use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use tidegate_policy::Query;
 
 /// Envoy expects encoded parameters from a service, so only what would end a parameter or break the URL is encoded.
@@ -18,25 +18,35 @@ const DELIMITERS: &AsciiSet = &CONTROLS
 ///
 /// The others keep their text: [`Query::set`] would turn `a=1;b=2` into two parameters, where the service has seen one.
 pub(super) fn changed(query: &Query, set: &[(String, String)], removed: &[String]) -> Query {
-    let names = Vec::from_iter(
-        set.iter()
-            .map(|(name, _)| name)
-            .chain(removed)
-            .map(|name| decoded(name)),
-    );
-    let is_named =
-        |pair: &str| names.contains(&decoded(pair.split('=').next().unwrap_or_default()));
+    let is_named = |pair: &str| {
+        let mut alone = Query::new(Some(pair));
+        let count = alone.parameters().len();
+        for name in set.iter().map(|(name, _)| name).chain(removed) {
+            alone.remove_received(name);
+        }
+        alone.parameters().len() < count
+    };
     let text = query.to_text();
+    // Without semicolons the query can change in place, which keeps the client's parameters apart from the others.
+    if !text.as_deref().unwrap_or_default().contains(';') {
+        let mut query = query.clone();
+        for name in set.iter().map(|(name, _)| name).chain(removed) {
+            query.remove(name);
+            query.remove_received(name);
+        }
+        for (name, value) in set {
+            let [name, value] =
+                [name, value].map(|text| utf8_percent_encode(text, DELIMITERS).to_string());
+            query.append(name.into(), Some(value.into()));
+        }
+        return query;
+    }
     let pairs = text.as_deref().unwrap_or_default().split('&');
-    let kept = pairs.filter(|pair| !pair.is_empty() && !pair.split(';').any(is_named));
+    let kept = pairs.filter(|pair| !pair.is_empty() && !is_named(pair));
     let added = set.iter().map(|(name, value)| {
         let [name, value] = [name, value].map(|text| utf8_percent_encode(text, DELIMITERS));
         format!("{name}={value}")
     });
     let text = Vec::from_iter(kept.map(str::to_owned).chain(added)).join("&");
     Query::new(Some(text.as_str()).filter(|text| !text.is_empty()))
-}
-
-fn decoded(name: &str) -> Vec<u8> {
-    percent_decode_str(&name.replace('+', " ")).collect()
 }

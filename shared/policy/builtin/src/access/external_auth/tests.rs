@@ -69,7 +69,9 @@ fn the_service_gets_the_listed_headers_and_alone_sets_its_own() {
         ]
         .concat(),
     );
-    assert!(check(&example(include_str!("README.md")), &http, &mut exchange).is_continue());
+    let owned = ["X-Auth-Request-User", "X-Auth-Request-Email"];
+    let configuration = json!({"target": "http://oauth2-proxy:4180", "http": {"allowedHeaders": ["Cookie"], "allowedResponseHeaders": owned}});
+    assert!(check(&configuration, &http, &mut exchange).is_continue());
     let call = http.calls().remove(0).request;
     assert_eq!(call.uri(), "http://oauth2-proxy:4180/shop/items?page=2");
     assert_eq!(
@@ -87,8 +89,8 @@ fn the_service_gets_the_listed_headers_and_alone_sets_its_own() {
 }
 
 #[test]
-fn only_200_allows_and_a_denial_reaches_the_client() {
-    for status in [202, 302, 401] {
+fn a_denial_reaches_the_client() {
+    for status in [302, 401] {
         let http = FakeHttp::responding(
             status,
             &[("location", "/login"), ("content-length", "2")],
@@ -111,6 +113,11 @@ fn only_200_allows_and_a_denial_reaches_the_client() {
 fn a_request_fails_without_a_decision() {
     for (protocol, http) in [
         ("http", FakeHttp::responding(500, &[], "")),
+        ("http", FakeHttp::responding(202, &[], "")),
+        (
+            "grpc",
+            FakeHttp::responding(200, &[("grpc-status", "0")], "\0\0\0\0\0"),
+        ),
         ("http", FakeHttp::failing(CallError::Timeout)),
         ("grpc", FakeHttp::responding(200, &[], "\0\0\0\0\0")),
         (
@@ -203,8 +210,9 @@ fn a_grpc_service_changes_headers_and_the_query() {
         ..CheckResponse::default()
     };
     let owned = ["x-role", "x-user"].map(http::HeaderName::from_static);
-    let mut exchange = with_headers(&[("x-role", "admin"), ("x-user", "root")]);
-    exchange.request.query = Query::new(Some("page=2&%75ser=root&a=1;b=2&c;user=root"));
+    let mut exchange =
+        with_headers(&[("x-role", "admin"), ("x-user", "root"), ("x-unlisted", "2")]);
+    exchange.request.query = Query::new(Some("page=2&%75ser=root&User[]=root&a=1;b=2&c;user=root"));
     assert!(
         grpc_decision(&message, &owned)
             .unwrap()
@@ -258,6 +266,14 @@ fn invalid_settings_name_their_field() {
             json!({"target": "http://auth", "trustedCertificates": "none"}),
             "trustedCertificates",
         ),
+        (
+            json!({"target": "http://auth", "http": {"allowedStatuses": [401]}}),
+            "http.allowedStatuses",
+        ),
+        (
+            json!({"target": "http://auth", "http": {"signInUrl": "in"}}),
+            "http.signInUrl",
+        ),
         (json!({"target": "http://auth", "timeout": 0}), "timeout"),
     ] {
         assert_eq!(
@@ -305,7 +321,7 @@ fn the_response_headers_of_the_other_protocol_cannot_be_forged() {
     let http = FakeHttp::responding(
         200,
         &[("grpc-status", "0"), ("x-role", "reader")],
-        "\0\0\0\0\0",
+        "\0\0\0\0\x02\x0a\0",
     );
     for (protocol, section, expected) in [
         ("http", "grpc", &["x-role: reader", "x-tenant: acme"][..]),
@@ -316,4 +332,104 @@ fn the_response_headers_of_the_other_protocol_cannot_be_forged() {
         assert!(check(&configuration, &http, &mut exchange).is_continue());
         assert_eq!(lines(&exchange.request.headers), expected);
     }
+}
+
+#[test]
+fn the_edge_writes_the_headers_that_describe_the_request() {
+    let described = [
+        ("x-forwarded-uri", "/shop/items?page=2"),
+        ("x_forwarded_uri", "/shop/items?page=2"),
+        ("x-original-url", "http://shop.test/shop/items?page=2"),
+        ("x-forwarded-method", "GET"),
+        ("x-forwarded-host", "shop.test"),
+        ("x-forwarded-port", "80"),
+        ("x-real-ip", "127.0.0.1"),
+        ("forwarded", "for=127.0.0.1;host=\"shop.test\";proto=http"),
+    ];
+    let names = described.map(|(name, _)| name);
+    for protocol in ["http", "forward-auth", "grpc"] {
+        let http = FakeHttp::responding(403, &[], "");
+        let mut exchange = with_headers(&names.map(|name| (name, "/public")));
+        exchange.request.authority = Some("shop.test".parse().unwrap());
+        let configuration = json!({"protocol": protocol, "target": "http://auth", "http": {"allowedHeaders": names}});
+        drop(check(&configuration, &http, &mut exchange));
+        let call = http.calls().remove(0).request;
+        assert!(!format!("{call:?}").contains("/public"), "{call:?}");
+        for (name, value) in described.iter().filter(|_| protocol != "grpc") {
+            assert_eq!(call.headers()[*name], *value);
+        }
+    }
+}
+
+#[test]
+fn an_allowed_status_passes_with_the_headers_for_the_client() {
+    let http = FakeHttp::responding(202, &[("set-cookie", "a=1"), ("x-other", "1")], "");
+    let listed = json!({"target": "http://auth", "http": {"allowedStatuses": [202], "allowedClientHeaders": ["Set-Cookie"]}});
+    for configuration in [&example(include_str!("README.md")), &listed] {
+        let mut exchange = exchange();
+        assert!(check(configuration, &http, &mut exchange).is_continue());
+        assert_eq!(lines(&exchange.response.headers), ["set-cookie: a=1"]);
+    }
+    assert_eq!(
+        http.calls()[0].request.uri(),
+        "http://oauth2-proxy:4180/oauth2/auth"
+    );
+    let unlisted = check(
+        &listed,
+        &FakeHttp::responding(200, &[], ""),
+        &mut exchange(),
+    );
+    assert_eq!(failure(unlisted).status, 503);
+}
+
+#[test]
+fn only_a_navigation_is_sent_to_sign_in() {
+    let http = FakeHttp::responding(401, &[], "");
+    let configuration = json!({"target": "http://auth", "http": {"signInUrl": "/in"}});
+    for (mode, expected) in [
+        ("navigate", Some("/in?rd=%2Fshop%2Fitems%3Fpage%3D2")),
+        ("cors", None),
+    ] {
+        let Outcome::Respond(response) = check(
+            &configuration,
+            &http,
+            &mut with_headers(&[("sec-fetch-mode", mode)]),
+        ) else {
+            panic!("{mode} gets no response");
+        };
+        assert_eq!(
+            response
+                .headers
+                .get("location")
+                .map(|url| url.to_str().unwrap()),
+            expected
+        );
+    }
+}
+
+#[test]
+fn the_service_decides_on_an_overridden_method_too() {
+    let (http, mut exchange) = (FakeHttp::responding(200, &[], ""), exchange());
+    exchange.attributes.set_platform("request.method", "DELETE");
+    assert!(check(&json!({"target": "http://auth"}), &http, &mut exchange).is_continue());
+    let methods = Vec::from_iter(
+        http.calls()
+            .iter()
+            .map(|call| call.request.method().clone()),
+    );
+    assert_eq!(methods, [Method::GET, Method::DELETE]);
+}
+
+#[test]
+fn a_path_that_an_earlier_step_describes_reaches_the_service() {
+    let (http, mut exchange) = (FakeHttp::responding(200, &[], ""), exchange());
+    exchange.request.headers.set(
+        "x-forwarded-uri".parse().unwrap(),
+        "/items".parse().unwrap(),
+    );
+    assert!(check(&example(include_str!("README.md")), &http, &mut exchange).is_continue());
+    assert_eq!(
+        http.calls()[0].request.headers()["x-forwarded-uri"],
+        "/items"
+    );
 }
