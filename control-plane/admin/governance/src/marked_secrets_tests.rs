@@ -188,6 +188,7 @@ fn a_field_whose_name_looks_secret_is_marked() {
         "Providers",
         "Resource",
         "Id",
+        "Parameters",
     ];
     // The keys of counters, caches, records and errors.
     let keys = [

@@ -1,7 +1,11 @@
 //! Configuration of `oidc-login`.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::Deserialize;
+
+use crate::support::environment::{EnvironmentFields, Field};
 
 /// Logs browsers in with an OpenID provider.
 #[derive(Clone, Default, Deserialize, JsonSchema)]
@@ -12,14 +16,20 @@ use serde::Deserialize;
 }))]
 pub struct OidcLoginConfig {
     /// The issuer's URL, exactly as its tokens have it.
+    #[schemars(extend("x-secret-references" = true))]
     pub issuer: String,
     /// The ID of the client at the provider.
+    #[schemars(extend("x-secret-references" = true))]
     pub client_id: String,
     /// The client's secret, with expressions. A public client has none.
     #[schemars(extend("x-secret" = true, "x-secret-references" = true))]
     pub client_secret: Option<String>,
+    /// How the client authenticates at the provider. By default the provider's metadata decides.
+    pub client_authentication: Option<ClientAuthentication>,
     /// The scopes to request besides `openid`. By default `profile` and `email`.
     pub scopes: Option<Vec<String>>,
+    /// Further parameters of the authorisation request, such as `audience` or `prompt`, with expressions.
+    pub authorization_parameters: Option<BTreeMap<String, String>>,
     /// The path below the API's own to which the provider redirects. Default `/oauth2/callback`.
     #[schemars(extend("default" = "/oauth2/callback"))]
     pub callback_path: Option<String>,
@@ -37,9 +47,62 @@ pub struct OidcLoginConfig {
     /// Whether the endpoint gets the access token in `Authorization`. Default false.
     pub forward_access_token: Option<bool>,
     /// PEM certificates that are trusted besides those of the system.
+    #[schemars(extend("x-secret-references" = true))]
     pub trusted_certificates: Option<String>,
     /// Whether the provider is called through the edge's proxy. Default false.
     pub use_system_proxy: Option<bool>,
+}
+
+/// How the client authenticates at the token and revocation endpoints.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ClientAuthentication {
+    /// With its secret in `Authorization`.
+    ClientSecretBasic,
+    /// With its secret in the form.
+    ClientSecretPost,
+    /// As a public client, without a secret.
+    None,
+}
+
+impl OidcLoginConfig {
+    pub(super) fn has_new_setting(&self) -> bool {
+        self.authorization_parameters
+            .as_ref()
+            .is_some_and(|all| !all.is_empty())
+            || self.client_authentication.is_some()
+            || self.has_expressions()
+    }
+}
+
+impl EnvironmentFields for OidcLoginConfig {
+    fn fields(&mut self) -> Vec<Field<'_>> {
+        let mut fields = vec![
+            Field::new("issuer", Some(&mut self.issuer), "https://provider.invalid"),
+            Field::new("clientId", Some(&mut self.client_id), "client"),
+            Field::new(
+                "postLogoutRedirectUri",
+                self.post_logout_redirect_uri.as_mut(),
+                "",
+            ),
+            Field::new(
+                "trustedCertificates",
+                self.trusted_certificates.as_mut(),
+                "",
+            ),
+        ];
+        for (name, text) in self.authorization_parameters.iter_mut().flatten() {
+            let path = match name.as_str() {
+                "acr_values" => "authorizationParameters.acr_values",
+                "max_age" => "authorizationParameters.max_age",
+                _ => continue,
+            };
+            fields.push(Field::new(path, Some(text), "0"));
+        }
+        let scopes = self.scopes.iter_mut().flatten();
+        fields.extend(scopes.map(|scope| Field::new("scopes", Some(scope), "")));
+        fields
+    }
 }
 
 impl std::fmt::Debug for OidcLoginConfig {

@@ -31,12 +31,18 @@ impl SealedCookie<'_> {
                 break;
             }
         }
-        let mut bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
-        let (nonce, sealed) = bytes.split_first_chunk_mut::<NONCE_LEN>()?;
-        let plain =
-            self.cipher()?
-                .open_in_place(Nonce::assume_unique_for_key(*nonce), self.aad(), sealed);
-        serde_json::from_slice(plain.ok()?).ok()
+        let bytes = URL_SAFE_NO_PAD.decode(text).ok()?;
+        let (nonce, sealed) = bytes.split_first_chunk::<NONCE_LEN>()?;
+        self.key.accepted().find_map(|key| {
+            // A failed attempt overwrites its input.
+            let mut sealed = sealed.to_vec();
+            let plain = Self::cipher(key)?.open_in_place(
+                Nonce::assume_unique_for_key(*nonce),
+                self.aad(),
+                &mut sealed,
+            );
+            serde_json::from_slice(plain.ok()?).ok()
+        })
     }
 
     /// Returns the `Set-Cookie` values that store `value`, or why it cannot be stored.
@@ -70,7 +76,7 @@ impl SealedCookie<'_> {
             random_bytes::<NONCE_LEN>()?,
             serde_json::to_vec(value).ok()?,
         );
-        let sealed = self.cipher()?.seal_in_place_append_tag(
+        let sealed = Self::cipher(self.key.current())?.seal_in_place_append_tag(
             Nonce::assume_unique_for_key(nonce),
             self.aad(),
             &mut bytes,
@@ -80,8 +86,8 @@ impl SealedCookie<'_> {
             .map(|()| URL_SAFE_NO_PAD.encode([&nonce[..], &bytes].concat()))
     }
 
-    fn cipher(&self) -> Option<LessSafeKey> {
-        UnboundKey::new(&AES_256_GCM_SIV, &self.key.0)
+    fn cipher(key: &[u8; 32]) -> Option<LessSafeKey> {
+        UnboundKey::new(&AES_256_GCM_SIV, key)
             .ok()
             .map(LessSafeKey::new)
     }
@@ -143,7 +149,7 @@ pub(super) fn remove(request: &mut ExchangeRequest, name: &str) {
         .filter(|pair| !cookies(pair).any(|(name, _)| is_own(name)));
     let kept = kept.collect::<Vec<_>>().join(&b"; "[..]);
     match HeaderValue::from_bytes(&kept) {
-        Ok(value) if !kept.is_empty() => request.headers.set(COOKIE, value),
+        Ok(value) if !kept.is_empty() => request.headers.set_received(COOKIE, value),
         _ => request.headers.discard(&COOKIE),
     }
 }

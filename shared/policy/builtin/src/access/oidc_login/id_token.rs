@@ -6,7 +6,7 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use serde_json::Value;
 
 /// How far the provider's clock may be behind.
-const CLOCK_SKEW_S: f64 = 60.0;
+pub(super) const CLOCK_SKEW_S: f64 = 60.0;
 
 /// Returns the JSON text of a token's claims.
 pub(super) fn payload(token: &str) -> Option<String> {

@@ -4,6 +4,8 @@ mod config;
 mod cookie;
 mod id_token;
 mod login;
+mod parameters;
+mod pending;
 mod policy;
 mod provider;
 mod reachability;
@@ -13,5 +15,5 @@ mod step;
 #[cfg(test)]
 mod tests;
 
-pub use config::OidcLoginConfig;
+pub use config::{ClientAuthentication, OidcLoginConfig};
 pub use policy::OidcLogin;

@@ -13,8 +13,9 @@ use tidegate_policy::{
 };
 
 use super::{
-    config::OidcLoginConfig,
+    config::{ClientAuthentication, OidcLoginConfig},
     cookie, id_token, login,
+    parameters::Parameters,
     provider::Provider,
     reachability::may_run_for,
     response::{Handled, unavailable},
@@ -23,7 +24,10 @@ use super::{
 };
 use crate::{
     access::remote_cache::parse_http_url,
-    support::{failures::continue_with_error, outbound::trusted_certificates},
+    support::{
+        environment_step::per_environment, failures::continue_with_error,
+        outbound::trusted_certificates,
+    },
 };
 
 const CALLBACK_PATH: &str = "/oauth2/callback";
@@ -43,10 +47,21 @@ impl PolicyKind for OidcLogin {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Placement(check_placement),
+        Check::NewSetting(OidcLoginConfig::has_new_setting),
+    ];
     type Config = OidcLoginConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        per_environment(config, Self::compile_resolved, |cause| {
+            Outcome::Fail(unavailable(cause))
+        })
+    }
+}
+
+impl OidcLogin {
+    fn compile_resolved(config: OidcLoginConfig) -> Result<Compiled, ConfigError> {
         let options = CallOptions {
             response_bytes_max: RESPONSE_BYTES_MAX,
             use_system_proxy: config.use_system_proxy == Some(true),
@@ -68,7 +83,6 @@ impl PolicyKind for OidcLogin {
             .iter()
             .flat_map(|scope| scope.split_whitespace())
             .filter(|scope| *scope != "openid");
-        let secret = config.client_secret.filter(|secret| !secret.is_empty());
         let post_logout_uri = config
             .post_logout_redirect_uri
             .filter(|uri| !uri.is_empty());
@@ -77,9 +91,9 @@ impl PolicyKind for OidcLogin {
             client_id: checked("clientId", config.client_id, "the ID of a client", |id| {
                 !id.is_empty()
             })?,
-            client_secret: secret
-                .map(|secret| ConfigError::template("clientSecret", &secret))
-                .transpose()?,
+            client_secret: client_secret(config.client_secret, config.client_authentication)?,
+            client_authentication: config.client_authentication,
+            parameters: Parameters::compile(&config.authorization_parameters.unwrap_or_default())?,
             scope: Vec::from_iter(["openid"].into_iter().chain(scopes)).join(" "),
             callback_path: path("callbackPath", config.callback_path, CALLBACK_PATH)?,
             logout_path: path("logoutPath", config.logout_path, LOGOUT_PATH)?,
@@ -112,8 +126,30 @@ impl PolicyKind for OidcLogin {
         let needs = step
             .client_secret
             .as_ref()
-            .map_or(Requirements::NONE, Template::needs);
+            .map_or(Requirements::NONE, Template::needs)
+            | step.parameters.needs();
         Ok(Compiled::asynchronous(step, needs))
+    }
+}
+
+fn client_secret(
+    secret: Option<String>,
+    authentication: Option<ClientAuthentication>,
+) -> Result<Option<Template>, ConfigError> {
+    let is_public = authentication.map(|chosen| chosen == ClientAuthentication::None);
+    match (secret.filter(|secret| !secret.is_empty()), is_public) {
+        (Some(_), Some(true)) => Err(ConfigError::new(
+            "clientAuthentication",
+            "none",
+            "a method that sends clientSecret",
+        )),
+        (None, Some(false)) => Err(ConfigError::new(
+            "clientSecret",
+            "nothing",
+            "the secret that clientAuthentication sends",
+        )),
+        (Some(secret), _) => ConfigError::template("clientSecret", &secret).map(Some),
+        (None, _) => Ok(None),
     }
 }
 
@@ -202,10 +238,16 @@ impl LoginStep {
         let refresh = match Session::of(&visit) {
             Some(session) if session.is_current(&visit) => return self.admit(session, exchange),
             Some(session) => session.refresh(&visit).await?,
-            None => Refresh::Rejected,
+            None => Refresh::Rejected(None),
         };
         match refresh {
-            Refresh::Rejected => login::start(&visit).await,
+            Refresh::Rejected(cause) => {
+                let response = login::start(&visit).await;
+                if let Some(cause) = cause {
+                    let _ = continue_with_error(exchange, format!("oidc-login: refresh: {cause}"));
+                }
+                response
+            }
             Refresh::Elsewhere => visit.repeat(Vec::new()),
             // A browser follows no redirect of a WebSocket.
             Refresh::Done(session) if exchange.request.headers.find(&UPGRADE).is_some() => {
@@ -223,10 +265,17 @@ impl LoginStep {
         cookie::remove(&mut exchange.request, &self.cookie_name);
         let claims =
             id_token::payload(&session.id_token).and_then(|text| parse_json(text.as_bytes()).ok());
-        exchange.attributes.set_platform("oidc.claims", claims);
+        // Later steps that deny by a claim must not find none.
+        let claims = claims.ok_or_else(|| unavailable("cannot read the claims of the ID token"))?;
+
         let user = Text::from(session.subject);
         exchange.identify(Principal::User(user.clone()));
-        exchange.attributes.set_platform("user", user);
+        let attributes = &mut exchange.attributes;
+        if !(attributes.set_platform("oidc.claims", claims)
+            && attributes.set_platform("user", user))
+        {
+            return Err(unavailable("too many attributes"));
+        }
         if let Some(token) = session.access_token.filter(|_| self.forwards_access_token) {
             let mut bearer =
                 HeaderValue::try_from(format!("Bearer {token}")).map_err(unavailable)?;

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tidegate_policy::{CallError, CallOptions, OutboundCall, Services, budget::Shed};
 
+use super::config::ClientAuthentication;
 use crate::access::remote_cache::{FetchSpec, Fetched, Source, parse_http_url};
 
 /// The age after which the metadata is fetched again in the background.
@@ -33,6 +34,8 @@ pub(super) struct Metadata {
     pub(super) end_session_endpoint: Option<String>,
     pub(super) revocation_endpoint: Option<String>,
     token_endpoint_auth_methods_supported: Option<Vec<String>>,
+    #[serde(default)]
+    pub(super) authorization_response_iss_parameter_supported: Value,
 }
 
 /// RFC 6749 §5.1.
@@ -50,6 +53,8 @@ pub(super) struct Tokens {
 pub(super) enum TokenError {
     /// The code or the refresh token is not valid, or no longer.
     InvalidGrant,
+    /// The provider rejects the request for another reason, and would do so again.
+    Rejected(String),
     /// The provider is down, or does not accept the client.
     Failed(String),
     Shed(Shed),
@@ -71,6 +76,7 @@ pub(super) enum PostError {
 pub(super) struct Client<'a> {
     pub(super) id: &'a str,
     pub(super) secret: Option<&'a str>,
+    pub(super) authentication: Option<ClientAuthentication>,
 }
 
 pub(super) struct Provider {
@@ -182,19 +188,31 @@ impl Provider {
             PostError::Call(CallError::Overloaded(shed)) => TokenError::Shed(shed),
             other => failed(&other),
         })?;
-        if response.status().is_success() {
-            // The parser's message could quote a token.
-            return serde_json::from_slice(response.body())
-                .map_err(|_error| failed(&"the response has no tokens"));
+        let status = response.status();
+        // The parser's error is dropped, because it could quote a token.
+        if status.is_success()
+            && let Ok(tokens) = serde_json::from_slice(response.body())
+        {
+            return Ok(tokens);
         }
         let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
-        Err(match body["error"].as_str() {
-            Some("invalid_grant") => TokenError::InvalidGrant,
-            error => failed(&format!(
-                "status {} {:.64}",
-                response.status(),
-                error.unwrap_or_default()
-            )),
+        let error = body["error"].as_str();
+        let cause = format!(
+            "token endpoint: status {status} {:.64}",
+            error.unwrap_or("without tokens")
+        );
+        Err(match (status.as_u16(), error) {
+            (_, Some("invalid_grant")) => TokenError::InvalidGrant,
+            // A new login would fail too, and the session can work again later.
+            (408 | 429, _)
+            | (_, Some("invalid_client" | "server_error" | "temporarily_unavailable")) => {
+                TokenError::Failed(cause)
+            }
+            // Providers report a spent refresh token in many ways.
+            (400..500, _) | (200, Some(_)) | (_, Some("invalid_request")) => {
+                TokenError::Rejected(cause)
+            }
+            _ => TokenError::Failed(cause),
         })
     }
 
@@ -215,9 +233,12 @@ impl Provider {
         let methods = metadata.token_endpoint_auth_methods_supported.as_ref();
         let has_basic = methods
             .is_none_or(|methods| methods.iter().any(|method| method == "client_secret_basic"));
+        let uses_basic = client.authentication.map_or(has_basic, |chosen| {
+            chosen == ClientAuthentication::ClientSecretBasic
+        });
         let mut pairs = pairs.to_vec();
         match client.secret {
-            Some(secret) if has_basic => {
+            Some(secret) if uses_basic => {
                 let [id, secret] =
                     [client.id, secret].map(|text| utf8_percent_encode(text, UNRESERVED));
                 request = request.header(

@@ -42,8 +42,8 @@ pub(super) enum Refresh {
     Done(Session),
     /// Another request of the browser is refreshing the session.
     Elsewhere,
-    /// The user must log in again.
-    Rejected,
+    /// The user must log in again. It has the cause, unless the session has simply ended.
+    Rejected(Option<String>),
 }
 
 impl Session {
@@ -114,7 +114,7 @@ impl Session {
     /// edges, compete for a limit of one, and the others are repeated when the browser has the winner's cookie.
     pub(super) async fn refresh(self, visit: &Visit<'_>) -> Result<Refresh, Box<Failure>> {
         let (step, Some(token)) = (visit.step, self.refresh_token.as_deref()) else {
-            return Ok(Refresh::Rejected);
+            return Ok(Refresh::Rejected(None));
         };
         if !self.lock(token, visit).await {
             visit.services.tasks.sleep(REFRESH_WAIT).await;
@@ -125,7 +125,8 @@ impl Session {
             .await
         {
             Ok(tokens) => tokens,
-            Err(TokenError::InvalidGrant) => return Ok(Refresh::Rejected),
+            Err(TokenError::InvalidGrant) => return Ok(Refresh::Rejected(None)),
+            Err(TokenError::Rejected(cause)) => return Ok(Refresh::Rejected(Some(cause))),
             Err(TokenError::Failed(cause)) => return Err(unavailable(cause)),
             Err(TokenError::Shed(shed)) => return Err(shed.into()),
         };
@@ -134,7 +135,8 @@ impl Session {
             let claims =
                 id_token::claims(token, &step.provider.issuer, &step.client_id, visit.now_ms);
             if !claims.is_ok_and(|claims| claims["sub"] == self.subject) {
-                return Ok(Refresh::Rejected);
+                let cause = "the new ID token is invalid, or of another user";
+                return Ok(Refresh::Rejected(Some(cause.to_owned())));
             }
         }
         Ok(Refresh::Done(self.with(tokens, visit)))
@@ -146,7 +148,7 @@ impl Session {
             &SHA256,
             format!("{} {token}", self.expires_ms).as_bytes(),
         ));
-        let taken = visit.services.limiter.take(&LimitRequest {
+        let shared = LimitRequest {
             key: &format!("oidc-refresh:{id}"),
             tenant: &visit.exchange.api.id,
             limit: 1,
@@ -155,8 +157,16 @@ impl Session {
             now_ms: visit.now_ms,
             mode: Mode::Exact,
             unreachable: Unreachable::Open,
-        });
-        taken.result().await.is_allowed
+        };
+        // The shared limit allows every request while its owner is unreachable.
+        let local = LimitRequest {
+            key: &format!("oidc-refresh-local:{id}"),
+            mode: Mode::Local,
+            ..shared
+        };
+        let limiter = &visit.services.limiter;
+        limiter.take(&shared).result().await.is_allowed
+            && limiter.take(&local).result().await.is_allowed
     }
 }
 
@@ -208,6 +218,7 @@ async fn revoke(session: &Session, metadata: &Metadata, visit: &Visit<'_>) -> Re
     let client = Client {
         id: &step.client_id,
         secret: secret.as_deref(),
+        authentication: step.client_authentication,
     };
     let form = [("token", &**token), ("token_type_hint", "refresh_token")];
     match step

@@ -1,23 +1,26 @@
 //! A compiled step, and what it knows of one request.
 
-use std::borrow::Cow;
-
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::Template;
 use tidegate_model::validate::without_port;
 use tidegate_policy::{Exchange, Failure, Services, SessionKey};
 
 use super::{
+    config::ClientAuthentication,
     cookie::SealedCookie,
+    parameters::Parameters,
     provider::{Client, Provider, TokenError, Tokens},
     response::{Handled, respond, unavailable},
 };
+use crate::support::environment::required_text;
 
 pub(super) struct LoginStep {
     pub(super) provider: Provider,
     pub(super) client_id: String,
     pub(super) client_secret: Option<Template>,
+    pub(super) client_authentication: Option<ClientAuthentication>,
     pub(super) scope: String,
+    pub(super) parameters: Parameters,
     pub(super) callback_path: String,
     pub(super) logout_path: String,
     pub(super) post_logout_uri: Option<String>,
@@ -33,7 +36,7 @@ pub(super) struct Visit<'a> {
     pub(super) services: &'a Services,
     pub(super) now_ms: u64,
     key: &'a SessionKey,
-    /// A cookie is valid only for this API, this host and this client of this provider.
+    /// A cookie is valid only for this API, this host, this client of this provider, and these parameters.
     context: String,
 }
 
@@ -57,7 +60,8 @@ impl<'a> Visit<'a> {
                 step.provider.issuer,
                 step.client_id
             ])
-            .to_string(),
+            .to_string()
+                + step.parameters.source.as_str(),
         })
     }
 
@@ -84,6 +88,12 @@ impl<'a> Visit<'a> {
         format!("{}://{}{path}", request.client_scheme(), request.host())
     }
 
+    /// Returns the callback's whole path.
+    pub(super) fn callback_path(&self) -> String {
+        let base = self.exchange.request.path.context_path();
+        format!("{}{}", base.trim_end_matches('/'), self.step.callback_path)
+    }
+
     /// Returns the path with the query, as the client has sent them.
     pub(super) fn target(&self) -> &str {
         self.exchange.request.path.uri()
@@ -98,16 +108,13 @@ impl<'a> Visit<'a> {
         )
     }
 
-    pub(super) fn client_secret(&self) -> Result<Option<Cow<'a, str>>, String> {
-        let secret = self
-            .step
-            .client_secret
-            .as_ref()
-            .map(|secret| secret.evaluate_text(self.exchange));
-        Ok(secret
+    /// A secret without a value is an error, and does not make the client a public one.
+    pub(super) fn client_secret(&self) -> Result<Option<String>, String> {
+        let secret = self.step.client_secret.as_ref();
+        let secret = secret.map(|secret| required_text(secret, self.exchange));
+        secret
             .transpose()
-            .map_err(|error| format!("clientSecret: {error}"))?
-            .flatten())
+            .map_err(|cause| format!("clientSecret: {cause}"))
     }
 
     pub(super) async fn tokens(&self, grant: &[(&str, &str)]) -> Result<Tokens, TokenError> {
@@ -115,6 +122,7 @@ impl<'a> Visit<'a> {
         let client = Client {
             id: &self.step.client_id,
             secret: secret.as_deref(),
+            authentication: self.step.client_authentication,
         };
         self.step
             .provider

@@ -1,11 +1,12 @@
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     collections::BTreeMap,
     rc::Rc,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
+    time::Duration,
 };
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -15,8 +16,8 @@ use http::Method;
 use serde_json::{Value, json};
 use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{
-    BoxFuture, CallError, Exchange, ExchangeRequest, HttpClient, OutboundCall, Outcome, Phase,
-    Query, Services, SessionKey,
+    BoxFuture, CallError, Decision, Exchange, ExchangeRequest, HttpClient, LimitCheck,
+    LimitRequest, Limiter, Mode, OutboundCall, Outcome, Phase, Query, Services, SessionKey,
 };
 
 use crate::testing::{chain, compile_error, exchange};
@@ -45,6 +46,7 @@ impl TimeAndRandom for Clock {
 struct Provider {
     reply: RefCell<(u16, Value)>,
     forms: RefCell<Vec<String>>,
+    names_issuer: Cell<bool>,
 }
 
 impl HttpClient for Provider {
@@ -53,7 +55,8 @@ impl HttpClient for Provider {
             let [authorize, token, logout, revoke] =
                 ["auth", "token", "logout", "revoke"].map(|path| format!("{ISSUER}/{path}"));
             let metadata = json!({"issuer": ISSUER, "authorization_endpoint": authorize, "token_endpoint": token,
-                                  "end_session_endpoint": logout, "revocation_endpoint": revoke});
+                                  "end_session_endpoint": logout, "revocation_endpoint": revoke,
+                                  "authorization_response_iss_parameter_supported": self.names_issuer.get()});
             (200, metadata)
         } else {
             self.forms
@@ -111,7 +114,7 @@ impl Browser {
     fn request(&mut self, method: Method, target: &str) -> Page {
         let mut exchange = exchange();
         let api = Arc::make_mut(&mut exchange.api);
-        (api.id, api.session_key) = (self.api.into(), Some(SessionKey([7; 32])));
+        (api.id, api.session_key) = (self.api.into(), Some(SessionKey::new([7; 32])));
         exchange.request = ExchangeRequest::new(method, target.parse().unwrap(), "/shop/".into());
         exchange.request.authority = Some(self.host.parse().unwrap());
         if let Some(protocol) = self.upgrade {
@@ -370,6 +373,7 @@ fn invalid_settings_name_their_field() {
         ("callbackPath", "callback"),
         ("logoutPath", "/oauth2/callback"),
         ("cookieName", "a;b"),
+        ("clientAuthentication", "none"),
         ("postLogoutRedirectUri", "/bye"),
     ] {
         let mut configuration = Browser::new().configuration;
@@ -401,4 +405,163 @@ fn a_websocket_refreshes_the_session_without_a_redirect() {
             "Bearer second"
         );
     }
+}
+
+#[test]
+fn a_refresh_that_cannot_succeed_starts_a_new_login() {
+    for (status, error, expected) in [
+        (400, Some("invalid_request"), 302),
+        (500, Some("invalid_request"), 302),
+        (403, None, 302),
+        (200, Some("bad_refresh_token"), 302),
+        (401, Some("invalid_client"), 503),
+        (429, None, 503),
+        (500, Some("unknown_error"), 503),
+    ] {
+        let mut browser = Browser::logged_in();
+        browser.wait(60);
+        browser
+            .provider
+            .reply
+            .replace((status, json!({"error": error})));
+        assert_eq!(
+            browser.get("/shop/a").status,
+            expected,
+            "{status} {error:?}"
+        );
+    }
+}
+
+/// The limiter of an edge that reaches no node.
+#[derive(Debug)]
+struct Disconnected(Arc<dyn Limiter>);
+
+impl Limiter for Disconnected {
+    fn take(&self, request: &LimitRequest<'_>) -> LimitCheck {
+        match request.mode {
+            Mode::Local => self.0.take(request),
+            _ => LimitCheck::Decided(Decision {
+                is_allowed: true,
+                status: None,
+            }),
+        }
+    }
+
+    fn charge(&self, request: &LimitRequest<'_>) -> LimitCheck<Duration> {
+        self.0.charge(request)
+    }
+}
+
+#[test]
+fn an_edge_without_a_node_refreshes_once() {
+    let mut browser = Browser::logged_in();
+    browser.services.limiter = Arc::new(Disconnected(Arc::clone(&browser.services.limiter)));
+    browser.wait(60);
+    for _ in 0..6 {
+        assert_eq!(browser.clone().get("/shop/a").status, 307);
+    }
+    assert_eq!(browser.provider.forms.borrow().len(), 2);
+}
+
+#[test]
+fn a_repeated_callback_returns_to_the_api() {
+    let mut browser = Browser::new();
+    let callback = browser.start("a", json!({}));
+    browser.get(&callback);
+    assert_eq!(browser.get(&callback).location, "http://app.test/shop/");
+    assert_eq!(browser.provider.forms.borrow().len(), 1);
+}
+
+#[test]
+fn polls_leave_few_cookies_and_end_no_login() {
+    let poll = |browser: &mut Browser| {
+        for number in 0..50 {
+            assert_eq!(browser.get(&format!("/shop/poll?{number}")).status, 302);
+        }
+    };
+    let mut browser = Browser::new();
+    let callback = browser.start("a", json!({}));
+    poll(&mut browser);
+    assert_eq!(browser.cookies.len(), 8);
+    assert_eq!(
+        browser.get(&callback).location,
+        "http://app.test/shop/items?page=2"
+    );
+    for _ in 0..3 {
+        browser.get("/shop/oauth2/logout");
+        poll(&mut browser);
+        let callback = browser.start("a", json!({}));
+        poll(&mut browser);
+        browser.get(&callback);
+        assert_eq!(
+            (browser.get("/shop/a").status, browser.cookies.len()),
+            (0, 8)
+        );
+    }
+}
+
+#[test]
+fn parameters_reach_the_provider_and_end_earlier_sessions() {
+    let mut browser = Browser::logged_in();
+    browser.configuration["authorizationParameters"] =
+        json!({"audience": "urn:{#api.id}", "login_hint": "", "prompt": "login"});
+    let location = browser.get("/shop/a").location;
+    assert!(
+        location.ends_with("=S256&audience=urn%3Ashop&prompt=login"),
+        "{location}"
+    );
+    browser.configuration["authorizationParameters"] =
+        json!({"audience": "urn:{#api.properties['absent']}"});
+    assert_eq!(browser.get("/shop/a").status, 503);
+    for name in ["redirect_uri", "State", "a&b", "max_age", "acr_values"] {
+        browser.configuration["authorizationParameters"] = json!({name: "{#request.path}"});
+        assert_eq!(
+            compile_error("oidc-login", &browser.configuration).path,
+            format!("authorizationParameters.{name}")
+        );
+    }
+}
+
+#[test]
+fn the_id_token_must_satisfy_max_age_and_acr_values() {
+    for (claims, expected) in [
+        (json!({"auth_time": 900, "acr": "gold"}), 302),
+        (json!({"auth_time": 600, "acr": "gold"}), 401),
+        (json!({"auth_time": 900, "acr": "bronze"}), 401),
+        (json!({"auth_time": 900}), 401),
+        (json!({"acr": "gold"}), 401),
+    ] {
+        let mut browser = Browser::new();
+        browser.configuration["authorizationParameters"] =
+            json!({"max_age": 300, "acr_values": "silver gold"});
+        let callback = browser.start("a", claims.clone());
+        assert_eq!(browser.get(&callback).status, expected, "{claims}");
+    }
+}
+
+#[test]
+fn the_client_authenticates_as_configured() {
+    for (method, is_in_form) in [("client_secret_basic", false), ("client_secret_post", true)] {
+        let mut browser = Browser::new();
+        browser.configuration["clientAuthentication"] = method.into();
+        let callback = browser.start("a", json!({}));
+        browser.get(&callback);
+        browser.get("/shop/oauth2/logout");
+        let forms = browser.provider.forms.borrow();
+        assert_eq!(
+            Vec::from_iter(forms.iter().map(|form| form.ends_with("&client_secret=s"))),
+            [is_in_form; 2]
+        );
+    }
+}
+
+#[test]
+fn an_absent_secret_or_issuer_parameter_ends_the_login() {
+    let mut browser = Browser::new();
+    browser.configuration["clientSecret"] = "{#api.properties['absent']}".into();
+    let callback = browser.start("a", json!({}));
+    assert_eq!(browser.get(&callback).status, 503);
+    browser.provider.names_issuer.set(true);
+    assert_eq!(browser.get(&callback).status, 401);
+    assert!(browser.provider.forms.borrow().is_empty());
 }
