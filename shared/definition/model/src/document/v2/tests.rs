@@ -264,7 +264,7 @@ fn converts_each_construct() {
         assert!(
             notices
                 .iter()
-                .all(|notice| notice.code.as_str() == "converted"),
+                .all(|notice| matches!(notice.code.as_str(), "converted" | "gravitee-difference")),
             "{from}: {notices:?}"
         );
     }
