@@ -143,8 +143,8 @@ fn a_client_keeps_its_endpoint_in_each_group_and_its_group_in_the_split() {
         .as_array_mut()
         .unwrap()
         .push(other);
-    let rules = ["default", "other"]
-        .map(|group| json!({"pattern": format!("/{group}"), "url": format!("{group}:/")}));
+    let rules =
+        json!([{"pattern": "/(.+)", "url": "{#group[0]}:/"}, {"pattern": ".*", "url": "/"}]);
     definition["flows"] =
         json!([{"request": [{"policy": "dynamic-routing", "configuration": {"rules": rules}}]}]);
     for split in [
