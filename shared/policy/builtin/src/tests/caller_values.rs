@@ -1,7 +1,7 @@
 //! A client cannot supply a query parameter or a message header that steps take from claims or attributes.
 
 use serde_json::{Value, json};
-use tidegate_policy::{Phase, Query};
+use tidegate_policy::Phase;
 
 use crate::testing::{exchange, message_exchange, run};
 
@@ -72,7 +72,7 @@ fn a_parameter_of_the_client_goes_and_that_of_a_step_stays() {
         ),
     ] {
         let mut exchange = exchange();
-        exchange.request.query = Query::new(Some(sent));
+        exchange.request.set_raw_target(format!("/?{sent}").into());
         for (policy, configuration) in &steps {
             assert!(
                 run(policy, configuration, Phase::Request, &mut exchange).is_continue(),

@@ -259,7 +259,6 @@ fn queries_change_in_place_and_stay_raw() {
 fn a_query_can_be_read_with_ampersands_alone() {
     let mut query = Query::new(Some("filter=a;b&c"));
     assert_eq!(query.first("filter"), Some("a"));
-    query.clear();
     query.reread_without_semicolons();
     assert_eq!(query.first("filter"), Some("a;b"));
     assert_eq!(query.parameters().len(), 2);

@@ -189,7 +189,8 @@ fn only_xml_is_looked_at_whatever_its_parameters() {
         ("application/soap+xml; charset=utf-8", true),
         ("APPLICATION/XML", true),
         ("application/json", false),
-        ("x", false),
+        ("x/y", false),
+        ("x", true),
     ] {
         let found = key(&json!({}), content_type, "<a>");
         assert_eq!(found.is_some(), is_checked, "{content_type}");
