@@ -1,5 +1,7 @@
 //! What edges do for hosts that the APIs of several teams can serve.
 
+use std::process::Command;
+
 use serde_json::json;
 use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
@@ -104,7 +106,15 @@ fn a_teams_certificate_displaces_no_file_that_an_api_without_a_host_may_need() -
     deploy(&system, "Shop", "eu.shop.test", "/shop", &upstream)?;
     add_editor(&system, "Shop")?;
     let token = system.json(&["token", "create", "bob", "--user", "bob"])?;
-    let mut command = system.command(&[
+    let mut command = Command::new(TIDEGATE);
+    command.arg(format!(
+        "--server=https://{}",
+        system.address("control", 0, "grpc")?
+    ));
+    command
+        .arg("--ca")
+        .arg(system.data_dir().join("pki/ca.pem"));
+    command.args([
         "certificate",
         "upload",
         "shop",
