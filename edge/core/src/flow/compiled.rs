@@ -46,7 +46,7 @@ pub struct CompiledFlow {
     pub is_foreign: bool,
     /// Present if its request steps, with those of shared groups, may decide who is served.
     pub guard: Option<Guard>,
-    /// Whether a request step denies access, so that an overridden method selects the flow too.
+    /// Whether a request step denies access, so that the flow also checks an overridden method.
     pub denies_access: bool,
     /// Steps before the endpoint is called.
     pub request: Chain,
@@ -84,19 +84,12 @@ impl CompiledFlow {
     }
 
     /// Returns why the flow does not match this exchange; `None` if it matches any interpretation
-    /// of the path, with any method that counts for it.
+    /// of the path.
     pub(super) fn mismatch(&self, exchange: &Exchange) -> Option<&'static str> {
-        let fits = |path: &PathPattern| fits_any(path, exchange);
-        let reason = self.mismatch_if(exchange, fits)?;
-        let matches = |other: &Exchange| self.mismatch_if(other, fits).is_none();
-        let is_selected = self.denies_access
-            && exchange.overridden_method().is_some()
-            && self.http.as_ref().is_none_or(|http| fits(&http.path))
-            && exchange.with_overridden_method(matches) == Some(true);
-        (!is_selected).then_some(reason)
+        self.mismatch_if(exchange, |path| fits_any(path, exchange))
     }
 
-    /// Like `mismatch` for the request's own method, with `fits` deciding whether a pattern matches the path.
+    /// Like `mismatch`, with `fits` deciding whether a pattern matches the path.
     pub(super) fn mismatch_if(
         &self,
         exchange: &Exchange,

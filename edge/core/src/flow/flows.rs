@@ -1,6 +1,6 @@
 //! The flows of one plan, API or organisation: selecting and running them.
 
-use std::{iter, sync::Arc};
+use std::{iter, ops::Range, sync::Arc};
 
 use tidegate_expression::Requirements;
 use tidegate_policy::{Exchange, Outcome, PathParameter, Phase, Services};
@@ -182,14 +182,32 @@ impl Flows {
             })
     }
 
+    /// Returns the flows among `positions` that deny access and select the overridden method.
+    #[must_use]
+    pub fn denying_overridden_method(
+        &self,
+        positions: Range<usize>,
+        exchange: &Exchange,
+    ) -> Vec<usize> {
+        let mut denying =
+            Vec::from_iter(positions.filter(|index| self.flows[*index].denies_access));
+        let selected = exchange.with_overridden_method(|other| {
+            match self.mode {
+                FlowMode::Default => {
+                    denying.retain(|index| self.flows[*index].mismatch(other).is_none())
+                }
+                FlowMode::BestMatch => {
+                    let best = Vec::from_iter(self.best_by_path(other));
+                    denying.retain(|index| best.contains(index));
+                }
+            }
+            denying
+        });
+        selected.unwrap_or_default()
+    }
+
     fn choose_best(&self, exchange: &Exchange) -> Selection {
-        let overridden =
-            exchange.with_overridden_method(|other| Vec::from_iter(self.best_by_path(other)));
-        let denying = overridden
-            .into_iter()
-            .flatten()
-            .filter(|index| self.flows[*index].denies_access);
-        let best = self.best_by_path(exchange).chain(denying);
+        let best = self.best_by_path(exchange);
         // A flow for MCP methods has no path to compare.
         let candidates = exchange
             .mcp()

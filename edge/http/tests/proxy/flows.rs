@@ -327,6 +327,8 @@ fn steps_that_deny_access_also_run_for_an_overridden_method() {
         let to_delete = json!({"policy": "policy-override-request-method", "configuration": {"method": "DELETE"}});
         definition["flowExecution"] = json!({"mode": mode});
         definition["plans"][0]["flows"] = json!([on("/.*", &["POST"], to_delete)]);
+        let mut granting = on("/granting", &["DELETE"], json!({}));
+        granting["request"] = json!([deny("false"), add_header("X-Flow", "ran")]);
         definition["flows"] = json!([
             on(
                 "/new/:id",
@@ -341,6 +343,7 @@ fn steps_that_deny_access_also_run_for_an_overridden_method() {
             on("/own", &["POST"], deny("")),
             on("/condition", &[], deny("{#request.method == 'DELETE'}")),
             on("/header", &["DELETE"], add_header("X-Flow", "ran")),
+            granting,
         ]);
         let edge = Edge::serving(vec![definition]);
         for (path, expected) in [
@@ -349,6 +352,7 @@ fn steps_that_deny_access_also_run_for_an_overridden_method() {
             ("/rule", 400),
             ("/condition", 405),
             ("/header", 200),
+            ("/granting", 200),
         ] {
             let response = send(edge.address, "POST", path, &[], "");
             assert_eq!(response.status, expected, "{mode} {path}");

@@ -13,6 +13,9 @@ impl RequestPipeline<'_> {
     pub(super) async fn enter_flows(&mut self, flows: &Flows) -> Result<Selection, Interruption> {
         if flows.mode() == FlowMode::BestMatch {
             let chosen = self.choose_flows(flows).await?;
+            if self.must_check_overridden_method(flows) {
+                Box::pin(self.check_overridden_method(flows, 0..flows.len(), &chosen)).await?;
+            }
             self.enter_chosen(flows, &chosen).await?;
             return Ok(chosen);
         }
@@ -22,6 +25,10 @@ impl RequestPipeline<'_> {
             let finding =
                 self.query_flows(flows, move |flows, exchange| flows.find(next, exchange));
             let found = finding.await?;
+            if self.must_check_overridden_method(flows) {
+                let skipped = next..found.unwrap_or(flows.len());
+                Box::pin(self.check_overridden_method(flows, skipped, &entered)).await?;
+            }
             if flows.has_guards() && self.protocol.has_alias() {
                 let skipped = next..found.unwrap_or(flows.len());
                 Box::pin(self.enter_guarded(flows, skipped, &entered)).await?;
@@ -57,9 +64,6 @@ impl RequestPipeline<'_> {
         flows: &Flows,
         query: impl FnOnce(&Flows, &mut Exchange) -> T + Send + 'static,
     ) -> Result<T, Interruption> {
-        if flows.has_guards() && self.exchange.overridden_method().is_some() {
-            flows.collect_parameters(&mut self.exchange);
-        }
         let needs = flows.selector_needs();
         if needs.request_content {
             self.transfer.buffer_request(&mut self.exchange).await?;

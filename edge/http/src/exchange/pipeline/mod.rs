@@ -5,6 +5,7 @@ mod flows;
 mod guards;
 mod in_flight;
 mod invocation;
+mod overridden_method;
 mod phases;
 mod platform;
 mod push;
