@@ -31,6 +31,7 @@ const WITHDRAWALS: &[&str] = &[
     "DeleteNotifier",
     // The access of edges, and of the holder of a stolen key.
     "RevokeEdge",
+    "RevokeCertificate",
     "PrepareSigningKey",
     "RotateSigningKey",
 ];
