@@ -277,7 +277,7 @@ pub(crate) enum Command {
     /// Upload, list, download or delete images and attachments
     #[command(subcommand)]
     Media(MediaCommand),
-    /// Upload, list, renew and revoke the TLS certificates that edges serve
+    /// Upload, list, renew and revoke the TLS certificates of edges
     #[command(subcommand)]
     Certificate(CertificateCommand),
     /// Document a field or a policy, or list the policies
