@@ -182,7 +182,7 @@ fn is_unprocessed(error: &UpstreamError) -> bool {
     })
 }
 
-/// Whether the whole connection has ended, and not only this stream.
+/// Whether the request failed because its connection closed or had an I/O error. A stream reset does not count.
 fn is_connection_loss(error: &UpstreamError) -> bool {
     let UpstreamError::Http2(error) = error else {
         return false;
