@@ -109,7 +109,8 @@ pub(super) fn run(
             }
             let value: Value<'_> = ctx.eval_with_options(script, options())?;
             let value = promises.settle(&ctx, value, &begun.get("completeCall")?)?;
-            collect.call((value,))
+            let read_result: Function<'_> = ctx.eval("() => result")?;
+            collect.call((value, read_result))
         };
         run().catch(&ctx).map_err(text)
     });

@@ -3,10 +3,13 @@
 //! The policy prepares the `input` of a run, and its `runner` sends it to a process of its own. There `respond` runs it in an
 //! `engine`, and the policy applies the `changes` that come back. `protocol` has the messages between the two.
 
+mod audience;
 mod budget;
 mod calls;
 mod changes;
 mod config;
+#[cfg(test)]
+mod denial_tests;
 mod engine;
 mod http_client;
 mod input;
@@ -30,6 +33,7 @@ mod script;
 mod tests;
 mod tokens;
 
+pub(crate) use audience::audience_searches;
 pub use config::JavascriptConfig;
 pub use policy::{FAILURE_KEY, Javascript};
 pub use respond::respond;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use http::StatusCode;
-use tidegate_expression::{Requirements, Text};
+use tidegate_expression::{Requirements, Text, Value};
 use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallError, CallerUse, Check, CompileContext, Compiled, ConfigError,
@@ -69,11 +69,8 @@ impl PolicyKind for Javascript {
             true => MessageSide::needs_in(ctx.phase),
             false => Requirements::NONE,
         };
-        let body = body.map(|script| Script {
-            has_value: true,
-            ..script
-        });
-        let (head, body) = (head.map(Arc::new), body.map(Arc::new));
+        let head = head.map(|script| script.into_shared(false));
+        let body = body.map(|script| script.into_shared(true));
         Ok(on_either_half(Scripts { head, body }, needs))
     }
 }
@@ -82,11 +79,15 @@ fn check_placement(config: &JavascriptConfig, placement: &Placement<'_>, report:
     let [script, request, request_content, response, response_content] =
         script_fields(config).map(|(_, text)| text.is_some_and(|text| !text.trim().is_empty()));
     let (request, response) = (request || request_content, response || response_content);
-    let mut scripts = script_fields(config)
-        .into_iter()
-        .filter_map(|(_, text)| text);
-    report.checks_only_client_method =
-        scripts.any(|text| text.contains("request.method") || text.contains("request.getMethod"));
+    let mentions = |word: &str| {
+        script_fields(config)
+            .iter()
+            .any(|(_, text)| text.is_some_and(|text| text.contains(word)))
+    };
+    report.checks_only_client_method = mentions("request.method") || mentions("request.getMethod");
+    if mentions("FAILURE") || mentions("throw ") {
+        report.protection = Protection::Access;
+    }
     let is_misplaced = match placement.phase {
         Some(Phase::Request | Phase::MessageRequest) => response && !request,
         Some(Phase::Response | Phase::MessageResponse) => request && !response,
@@ -167,8 +168,28 @@ impl EitherHalf for Scripts {
     }
 }
 
-/// Runs a script and returns its value.
+/// Runs a script and returns its value. One that searches a single audience must pass with it as text, and then as a list.
 async fn run(
+    script: &Arc<Script>,
+    exchange: &mut Exchange,
+    services: &Services,
+) -> Result<Option<String>, Outcome> {
+    let mut script = script;
+    if let Some(variant) = &script.for_single_audience
+        && let Some(Value::Map(claims)) = exchange.attributes.get("jwt.claims")
+        && matches!(claims.get("aud"), Some(Value::Text(_)))
+    {
+        let mut copy = Box::new(exchange.clone());
+        if let Err(denial) = run_to_end(script, &mut copy, services).await {
+            *exchange = *copy;
+            return Err(denial);
+        }
+        script = variant;
+    }
+    run_to_end(script, exchange, services).await
+}
+
+async fn run_to_end(
     script: &Arc<Script>,
     exchange: &mut Exchange,
     services: &Services,

@@ -118,6 +118,11 @@
     //#end
   }
 
+  //#if asList$
+  // `audience.rs` puts this before a search in `aud`.
+  Object.defineProperty(Object.prototype, 'asList$', { get() { return typeof this === 'string' ? List.of(this) : this; } });
+  //#end
+
   // A list of the gateway, which prints as in Java. A list in an attribute may come from a script, and prints as an array.
   class ValueList extends List {
     toString() { return `[${this.join(', ')}]`; }
@@ -297,6 +302,7 @@
   class Headers extends Values {
     normal(name) { return text(name).toLowerCase(); }
     get(name) { return this.getFirst(name); }
+    add(name, value) { return super.add(name, Array.isArray(value) ? value.filter((it) => textOrNull(it) !== null) : value ?? []); }
     keySet() { return HeaderNames.from(super.keySet()); }
   }
 
@@ -551,7 +557,12 @@
     let completed = 0;
     const completeCall = () => completed < calls.length && Boolean(calls[completed++].wait());
 
-    const collect = (value) => {
+    // `readResult` returns what the name `result` means at the end of the script, which may have assigned or declared it.
+    const collect = (value, readResult) => {
+      //#if .FAILURE State[ State.valueOf
+      const own = readResult();
+      if (own?.state === State.FAILURE) Object.assign(result, own, { state: own.state });
+      //#end
       const valueText = textOrNull(value), changes = { __proto__: null };
       if (text(result.state) === State.FAILURE) {
         changes.isFailed = true;

@@ -36,8 +36,8 @@ function freezeReachable(roots) {
 }
 
 /**
- * Returns a function that runs the script with the globals of a run. In strict mode an assignment to a frozen object throws,
- * instead of having no effect.
+ * Returns a function that runs the script with the globals of a run, and returns the arguments of `collect`. In strict mode an
+ * assignment to a frozen object throws, instead of having no effect.
  */
 function compile(script, words, perRun, needsValue) {
   const constants = ["undefined", "NaN", "Infinity"];
@@ -49,12 +49,17 @@ function compile(script, words, perRun, needsValue) {
   const body = [
     ...declare(Object.getOwnPropertyNames(globalThis), 1),
     ...declare(perRun, 0),
-    `{\n${script}\n}`,
+    // A declaration leaves the script's value as it is.
+    `{const result$ = arguments[3](() => typeof result === "object" && result);\n${script}\n}`,
   ].join("");
   // Only `eval` yields the value of the last statement.
   const source = needsValue ? "return eval(arguments[2]);" : body;
   const run = new Function(`"use strict"; ${source}`);
-  return (globals) => run(globals, globalThis, body);
+  return (globals) => {
+    let readResult;
+    const value = run(globals, globalThis, body, (read) => (readResult = read));
+    return [value, readResult];
+  };
 }
 
 /** Returns a function from the input of a run to its changes; to null if a new engine might give another result. */
@@ -74,7 +79,7 @@ export default function prepare(prelude, host, called, script, needsValue) {
     hasError = false;
     const { globals, collect } = begin(input, requestBody, responseBody);
     run ??= compile(script, words, Object.keys(globals), needsValue);
-    const changes = collect(run(globals));
+    const changes = collect(...run(globals));
     return hasError ? null : changes;
   };
 }

@@ -1,11 +1,14 @@
 //! A script, prepared for its runs.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
 
 use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{CostEstimate, ScriptId};
 
-use super::tokens::Tokens;
+use super::{audience::with_whole_audiences, tokens::Tokens};
 
 static NEXT_ID: AtomicU64 = AtomicU64::new(0);
 
@@ -54,6 +57,8 @@ pub(super) struct Script {
     pub(super) response_members: Option<Vec<String>>,
     /// Until when it counts as slow, by the clock of `TimeAndRandom::nanos`.
     pub(super) slow_until: AtomicU64,
+    /// Its variant that compares whole audiences, if it searches `aud`.
+    pub(super) for_single_audience: Option<Arc<Self>>,
 }
 
 impl Script {
@@ -66,7 +71,26 @@ impl Script {
             request_members: members(source, "request"),
             response_members: members(source, "response"),
             slow_until: AtomicU64::new(0),
+            for_single_audience: None,
         }
+    }
+
+    /// Completes the script of a step.
+    pub(super) fn into_shared(self, has_value: bool) -> Arc<Self> {
+        // The variant is a second run, which must not repeat calls.
+        let variant =
+            with_whole_audiences(&self.source).filter(|source| !source.contains("httpClient"));
+        let for_single_audience = variant.map(|source| {
+            Arc::new(Self {
+                has_value,
+                ..Self::new(&source)
+            })
+        });
+        Arc::new(Self {
+            has_value,
+            for_single_audience,
+            ..self
+        })
     }
 
     /// Returns the expected cost of the next run.

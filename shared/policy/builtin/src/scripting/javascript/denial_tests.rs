@@ -1,0 +1,103 @@
+//! Denials and claims, in a kept engine and in a new one.
+
+use serde_json::json;
+use tidegate_expression::parse_json;
+use tidegate_policy::{Outcome, Phase};
+
+use crate::testing::{exchange, failure, run};
+
+/// Compares the status of a denial, or else the header `X-Out`, which the client has sent too.
+fn check(cases: &[(&str, &str)]) {
+    let mut wrong = Vec::new();
+    for (source, expected) in cases {
+        for engine in ["", "this;"] {
+            let script = format!(
+                "{engine} var claims = context.attributes['jwt.claims'], out = (it) => request.headers.set('X-Out', it); {source}"
+            );
+            let mut exchange = exchange();
+            let claims = parse_json(br#"{"aud": "orders-test", "azp": "orders-test"}"#).unwrap();
+            exchange.attributes.set_platform("jwt.claims", claims);
+            exchange
+                .request
+                .headers
+                .insert("x-out", "client".parse().unwrap());
+            let found = match run(
+                "javascript",
+                &json!({"script": script}),
+                Phase::Request,
+                &mut exchange,
+            ) {
+                Outcome::Continue => exchange
+                    .request
+                    .headers
+                    .get("x-out")
+                    .map_or("absent", |value| value.to_str().unwrap())
+                    .to_owned(),
+                other => failure(other).status.as_str().to_owned(),
+            };
+            if found != *expected {
+                wrong.push(format!("{engine}{source}: {found}"));
+            }
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn a_denial_counts_if_the_script_replaces_its_result() {
+    check(&[
+        ("result = {state: State.FAILURE}", "500"),
+        (
+            "var result = {}; result.state = State.FAILURE; result.code = 403",
+            "403",
+        ),
+        ("const result = {state: State.FAILURE, code: 403}", "403"),
+        (
+            "Promise.resolve().then(() => { result = {state: State.FAILURE, code: 403} })",
+            "403",
+        ),
+        (
+            "result.state = State.FAILURE; result.code = 403; result = null",
+            "403",
+        ),
+        (
+            "var result = {state: 'FAILURE'}; out(result.state)",
+            "FAILURE",
+        ),
+        ("out(State.FAILURE)", "FAILURE"),
+    ]);
+}
+
+#[test]
+fn an_absent_value_leaves_no_header() {
+    check(&[
+        ("out(claims['email'])", "absent"),
+        ("out(claims.get('email'))", "absent"),
+        ("request.headers['X-Out'] = claims.email", "absent"),
+        ("out([claims.email, 0])", "0"),
+    ]);
+}
+
+#[test]
+fn a_search_compares_whole_audiences_and_either_reading_denies() {
+    check(&[
+        ("out(claims['aud'].contains('orders'))", "false"),
+        ("out(claims.get('aud')?.contains('orders-test'))", "true"),
+        ("out((claims.aud || []).includes('orders'))", "false"),
+        ("var all = claims.aud; out(all.indexOf('orders'))", "-1"),
+        (
+            "out(claims.aud === claims.azp && claims.azp.contains('orders'))",
+            "true",
+        ),
+        ("out(String(claims.aud).contains('orders'))", "true"),
+        ("out(claims.aud.slice(claims.aud.indexOf('-') + 1))", "test"),
+        (
+            "result.code = 403; if (!claims.aud.contains('orders')) result.state = State.FAILURE",
+            "403",
+        ),
+        (
+            "result.code = 403; if (claims.aud.contains('-test')) result.state = State.FAILURE",
+            "403",
+        ),
+    ]);
+}
