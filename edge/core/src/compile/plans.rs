@@ -138,7 +138,11 @@ fn compile_plan(
     };
     let selection_rule = match plan.selection_rule.as_deref().map(str::trim) {
         None | Some("") => None,
-        Some(rule) => Some(condition(rule, &format!("{path}.selectionRule"))?),
+        Some(rule) => {
+            let mut rule = condition(rule, &format!("{path}.selectionRule"))?;
+            rule.effect = tidegate_expression::ConditionEffect::Admits;
+            Some(rule)
+        }
     };
     Ok(CompiledPlan {
         info: plan_info(plan),

@@ -46,7 +46,7 @@ pub struct CompiledFlow {
     pub is_foreign: bool,
     /// Present if its request steps, with those of shared groups, may decide who is served.
     pub guard: Option<Guard>,
-    /// Whether a request step denies access, so that the flow also checks an overridden method.
+    /// Whether a request step denies access, so that the flow also checks other readings of a request.
     pub denies_access: bool,
     /// Steps before the endpoint is called.
     pub request: Chain,

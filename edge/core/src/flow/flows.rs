@@ -2,7 +2,7 @@
 
 use std::{iter, ops::Range, sync::Arc};
 
-use tidegate_expression::Requirements;
+use tidegate_expression::{Condition, Requirements};
 use tidegate_policy::{Exchange, Outcome, PathParameter, Phase, Services};
 
 use super::{
@@ -37,6 +37,7 @@ pub struct Flows {
     selector_needs: Requirements,
     has_parameters: bool,
     has_guards: bool,
+    may_deny_by_audience: bool,
 }
 
 impl Flows {
@@ -53,6 +54,13 @@ impl Flows {
             .any(|http| http.path.has_parameters());
         Self {
             has_guards: flows.iter().any(|flow| flow.guard.is_some()),
+            may_deny_by_audience: flows.iter().any(|flow| {
+                flow.denies_access
+                    && flow
+                        .condition
+                        .as_ref()
+                        .is_some_and(Condition::may_search_audience)
+            }),
             flows: flows.into(),
             mode,
             observer: None,
@@ -86,6 +94,13 @@ impl Flows {
     #[inline]
     pub fn has_guards(&self) -> bool {
         self.has_guards
+    }
+
+    /// Whether a flow may [deny another reading](Self::denying_other_reading) of the request.
+    #[must_use]
+    #[inline]
+    pub fn may_deny_other_reading(&self, exchange: &Exchange) -> bool {
+        self.has_guards && (self.may_deny_by_audience || exchange.overridden_method().is_some())
     }
 
     /// How flows are chosen.
@@ -182,28 +197,33 @@ impl Flows {
             })
     }
 
-    /// Returns the flows among `positions` that deny access and select the overridden method.
+    /// Returns the flows among `positions` that deny access, and select the overridden method or a part of a single audience.
     #[must_use]
-    pub fn denying_overridden_method(
+    pub fn denying_other_reading(
         &self,
         positions: Range<usize>,
         exchange: &Exchange,
     ) -> Vec<usize> {
-        let mut denying =
-            Vec::from_iter(positions.filter(|index| self.flows[*index].denies_access));
-        let selected = exchange.with_overridden_method(|other| {
-            match self.mode {
-                FlowMode::Default => {
-                    denying.retain(|index| self.flows[*index].mismatch(other).is_none())
-                }
-                FlowMode::BestMatch => {
-                    let best = Vec::from_iter(self.best_by_path(other));
-                    denying.retain(|index| best.contains(index));
-                }
-            }
-            denying
-        });
-        selected.unwrap_or_default()
+        let denying = positions.filter(|index| self.flows[*index].denies_access);
+        let by_method = exchange
+            .with_overridden_method(|other| match self.mode {
+                FlowMode::Default => Vec::from_iter(
+                    denying
+                        .clone()
+                        .filter(|index| self.flows[*index].mismatch(other).is_none()),
+                ),
+                FlowMode::BestMatch => Vec::from_iter(self.best_by_path(other)),
+            })
+            .unwrap_or_default();
+        let by_audience = |flow: &CompiledFlow| {
+            flow.condition.as_ref().is_some_and(|condition| {
+                flow.selector_mismatch(exchange).is_none()
+                    && condition.holds_inside_audience(exchange)
+            })
+        };
+        denying
+            .filter(|index| by_method.contains(index) || by_audience(&self.flows[*index]))
+            .collect()
     }
 
     fn choose_best(&self, exchange: &Exchange) -> Selection {

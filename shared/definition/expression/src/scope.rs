@@ -146,6 +146,11 @@ pub trait Scope {
     fn parsed_body(&self, _text: &Text) -> Option<&dyn ParsedBody> {
         None
     }
+
+    /// Returns whether searches look inside a [sole element](Text::sole_element), instead of comparing all of it.
+    fn searches_inside_sole_element(&self) -> bool {
+        false
+    }
 }
 
 /// The parsed forms of a body, which all calls of `#jsonPath` and `#xpath` share.

@@ -4,7 +4,7 @@ use tidegate_edge_core::flow::{FlowMode, Flows, Selection};
 use tidegate_policy::{Exchange, Failure, Outcome, Phase};
 
 use super::state::RequestPipeline;
-use crate::exchange::failures::Interruption;
+use crate::exchange::failures::{Interruption, ambiguous_content};
 
 impl RequestPipeline<'_> {
     /// Runs the request steps of the matching flows and returns those flows, which are reused for
@@ -13,8 +13,8 @@ impl RequestPipeline<'_> {
     pub(super) async fn enter_flows(&mut self, flows: &Flows) -> Result<Selection, Interruption> {
         if flows.mode() == FlowMode::BestMatch {
             let chosen = self.choose_flows(flows).await?;
-            if self.must_check_overridden_method(flows) {
-                Box::pin(self.check_overridden_method(flows, 0..flows.len(), &chosen)).await?;
+            if flows.may_deny_other_reading(&self.exchange) {
+                Box::pin(self.check_other_readings(flows, 0..flows.len(), &chosen)).await?;
             }
             self.enter_chosen(flows, &chosen).await?;
             return Ok(chosen);
@@ -25,9 +25,9 @@ impl RequestPipeline<'_> {
             let finding =
                 self.query_flows(flows, move |flows, exchange| flows.find(next, exchange));
             let found = finding.await?;
-            if self.must_check_overridden_method(flows) {
+            if flows.may_deny_other_reading(&self.exchange) {
                 let skipped = next..found.unwrap_or(flows.len());
-                Box::pin(self.check_overridden_method(flows, skipped, &entered)).await?;
+                Box::pin(self.check_other_readings(flows, skipped, &entered)).await?;
             }
             if flows.has_guards() && self.protocol.has_alias() {
                 let skipped = next..found.unwrap_or(flows.len());
@@ -126,6 +126,9 @@ impl RequestPipeline<'_> {
                     .await?;
             }
             self.run_flow(flows, position, Phase::Response).await?;
+        }
+        if self.exchange.request.content.is_ambiguous() && self.transfer.error.is_none() {
+            return Err(ambiguous_content().into());
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ mod flows;
 mod guards;
 mod in_flight;
 mod invocation;
-mod overridden_method;
+mod other_readings;
 mod phases;
 mod platform;
 mod push;

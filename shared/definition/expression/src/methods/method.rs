@@ -101,6 +101,11 @@ impl Method {
         self.takes_pattern() && !pattern.is_some_and(arguments::is_linear)
     }
 
+    /// Returns `true` if the method finds a part in text, and an element in a list.
+    pub(crate) fn is_search(&self) -> bool {
+        self.list.is_some() && matches!(self.name(), "contains" | "indexOf" | "lastIndexOf")
+    }
+
     fn takes_pattern(&self) -> bool {
         matches!(
             &*self.name,
@@ -112,7 +117,7 @@ impl Method {
     pub(crate) fn call(&self, target: &Value, arguments: &[Value]) -> ValueResult {
         let result = match target {
             Value::Text(text)
-                if text.is_sole_element() && (self.text.is_none() || self.name() == "contains") =>
+                if text.is_sole_element() && (self.text.is_none() || self.is_search()) =>
             {
                 self.list
                     .map(|entry| (entry.run)(&[Value::Text(text.plain())], arguments))

@@ -33,6 +33,10 @@ fn a_single_audience_is_a_list_for_list_operations() {
         ("@['aud'].contains('orders')", "false"),
         ("(@.get('aud') ?: '').contains('orders')", "false"),
         ("@.aud.contains('orders-test')", "true"),
+        ("@.aud.indexOf('orders')", "-1"),
+        ("@.aud.lastIndexOf('test')", "-1"),
+        ("@.aud.indexOf('orders-test')", "0"),
+        ("@.aud.containsAll({'orders-test'})", "true"),
         ("@.aud[0]", "orders-test"),
         ("@.aud[1]", "fails"),
         ("@.aud.size()", "1"),
@@ -50,6 +54,8 @@ fn a_single_audience_is_text_otherwise() {
         ("{'a', 'orders-test'}.contains(@.aud)", "true"),
         ("@.aud.startsWith('orders')", "true"),
         ("@.aud.toString().contains('orders')", "true"),
+        ("@.aud.substring(@.aud.indexOf('-') + 1)", "test"),
+        ("@.aud.indexOf('test', 1)", "7"),
         ("@.sub.contains('orders')", "true"),
     ]);
 }

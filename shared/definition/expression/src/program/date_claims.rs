@@ -85,7 +85,7 @@ fn keys(node: &Node) -> Vec<Option<&str>> {
     all
 }
 
-fn constant_text(node: &Node) -> Option<&str> {
+pub(super) fn constant_text(node: &Node) -> Option<&str> {
     match &node.kind {
         Kind::Constant(value) => value.as_text(),
         _ => None,

@@ -6,6 +6,7 @@ use tidegate_xpath::{TransformError, XPath, XPathValue};
 
 use super::{
     access::{element, property},
+    audience,
     compiled::Program,
     date_claims::{self, as_date, as_date_at},
     node::{ChainStep, Kind, Node, PathSource, Pattern, Steps, XPathResultType, XPathSource},
@@ -51,7 +52,12 @@ impl<'s> Evaluator<'s> {
 
     pub(crate) fn run(&mut self, program: &Program) -> EvalResult {
         self.elements.clear();
-        let mut result = self.eval(&program.root);
+        let result = self.eval(&program.root);
+        self.redacted(result)
+    }
+
+    /// Removes the values from an error if one of them may be a secret.
+    pub(super) fn redacted(&self, mut result: EvalResult) -> EvalResult {
         if self.has_read_secret
             && let Err(error) = &mut result
         {
@@ -101,6 +107,7 @@ impl<'s> Evaluator<'s> {
                 } else if method.is_superlinear(arguments.first()) {
                     self.charge(at, BACKTRACKING_STEPS)?;
                 }
+                let target = audience::searched(target, method, nodes.1, self.scope);
                 date_claims::call(method, nodes, &target, &arguments).map_err(at_position(at))
             }
             Kind::Static {
@@ -411,7 +418,7 @@ impl<'s> Evaluator<'s> {
     }
 
     /// Evaluates an operand that must be a boolean or a string that parses as one.
-    fn boolean(&mut self, node: &Node) -> Result<bool, EvalError> {
+    pub(super) fn boolean(&mut self, node: &Node) -> Result<bool, EvalError> {
         let value = self.eval(node)?;
         match value.scalar() {
             Value::Bool(value) => Some(*value),

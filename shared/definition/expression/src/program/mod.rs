@@ -2,6 +2,7 @@
 //! time.
 
 mod access;
+mod audience;
 #[cfg(test)]
 mod claim_tests;
 mod compile;
@@ -13,6 +14,7 @@ mod fold;
 mod java_tests;
 mod lint;
 mod node;
+mod operands;
 mod operators;
 mod secrets;
 #[cfg(test)]
@@ -20,4 +22,5 @@ pub(crate) mod tests;
 
 pub(crate) use compiled::Program;
 pub(crate) use evaluate::Evaluator;
+pub(crate) use operands::{Operand, Origin};
 pub use secrets::SecretUse;

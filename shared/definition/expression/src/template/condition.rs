@@ -6,7 +6,8 @@ use super::Template;
 use crate::{
     error::{CompileError, EvalError, EvalErrorKind},
     requirements::Requirements,
-    scope::Scope,
+    scope::{Lookup, ParsedBody, Scope, Segment, TimeAndRandom},
+    value::Text,
 };
 
 /// A compiled boolean expression: the condition of a flow, a step or a plan.
@@ -18,8 +19,40 @@ pub struct Condition {
     pub guards_access: bool,
     /// Its text, if it reads the request and decides on a step that can reject it.
     pub guard_source: Option<Arc<str>>,
-    /// Whether it decides on a step that denies access, and so must also be evaluated for an overridden method.
-    pub checks_both_methods: bool,
+    /// What follows if it holds.
+    pub effect: ConditionEffect,
+    may_search_audience: bool,
+}
+
+/// What a condition means for access. That decides how it treats a request which can be read in two ways.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConditionEffect {
+    /// Only the client's method and whole audiences count.
+    Unknown,
+    /// It selects a step that denies access, so its user also evaluates it for an overridden method and inside an audience.
+    Denies,
+    /// It admits the caller, so it must also hold inside an audience.
+    Admits,
+}
+
+struct InsideAudience<'s>(&'s dyn Scope);
+
+impl Scope for InsideAudience<'_> {
+    fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
+        self.0.lookup(variable, path)
+    }
+
+    fn time_and_random(&self) -> &dyn TimeAndRandom {
+        self.0.time_and_random()
+    }
+
+    fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
+        self.0.parsed_body(text)
+    }
+
+    fn searches_inside_sole_element(&self) -> bool {
+        true
+    }
 }
 
 impl Condition {
@@ -41,8 +74,13 @@ impl Condition {
         } else {
             (Template::compile(text), 0)
         };
+        let may_search_audience =
+            text.contains("ttribute") && (text.contains("contains") || text.contains("ndexOf"));
         compiled
-            .map(Self::from_template)
+            .map(|template| Self {
+                may_search_audience,
+                ..Self::from_template(template)
+            })
             .map_err(|error| CompileError {
                 position: (error.position + leading).saturating_sub(added),
                 ..error
@@ -55,7 +93,8 @@ impl Condition {
             path: None,
             guards_access: false,
             guard_source: None,
-            checks_both_methods: false,
+            effect: ConditionEffect::Unknown,
+            may_search_audience: false,
         }
     }
 
@@ -94,6 +133,26 @@ impl Condition {
     /// # Errors
     /// As [`Template::evaluate`]; also if the value is not a boolean.
     pub fn evaluate(&self, scope: &dyn Scope) -> Result<bool, EvalError> {
+        let holds = self.evaluate_once(scope)?;
+        if holds && self.effect == ConditionEffect::Admits && self.may_search_audience {
+            return self.evaluate_once(&InsideAudience(scope));
+        }
+        Ok(holds)
+    }
+
+    /// Returns `false` if the condition cannot search a token's audience.
+    #[must_use]
+    pub fn may_search_audience(&self) -> bool {
+        self.may_search_audience
+    }
+
+    /// Returns `true` if the condition holds only when its searches look inside the text of a single audience.
+    #[must_use]
+    pub fn holds_inside_audience(&self, scope: &dyn Scope) -> bool {
+        self.may_search_audience && self.holds(&InsideAudience(scope)) && !self.holds(scope)
+    }
+
+    fn evaluate_once(&self, scope: &dyn Scope) -> Result<bool, EvalError> {
         let value = self.template.evaluate(scope)?;
         let value = value.scalar();
         if value.is_null() || value.as_text().is_some_and(str::is_empty) {

@@ -5,11 +5,14 @@
 
 mod compiled;
 mod condition;
+mod entries;
 mod split;
 #[cfg(test)]
 mod tests;
 mod unguarded;
+mod url;
 
 pub use compiled::{Piece, Template};
-pub use condition::Condition;
+pub use condition::{Condition, ConditionEffect};
+pub use entries::EntryReads;
 pub use unguarded::UnguardedValues;

@@ -25,7 +25,7 @@ impl Text {
     }
 
     /// Creates text that abbreviates a list of one element, as a token's `aud` may (RFC 7519 §4.1.3). Indexes,
-    /// selections, `contains` and the methods that only lists have see that list; everything else sees text.
+    /// selections, searches and the methods that only lists have see that list; everything else sees text.
     #[must_use]
     pub fn sole_element(text: &str) -> Self {
         Self(Repr::SoleElement(text.into()))

@@ -8,6 +8,8 @@ codes! {
     pub enum NoticeCode;
 
     "Definitions" {
+        AudienceSearch = "audience-search": "A search in a token's `aud` can mean a whole audience or a part of one."
+            => "For a part, write `aud.toString().contains('a')`. For a whole audience, write `aud.containsAll({'a'})`, which needs edges of 0.3.0, or `[].concat(aud).includes('a')` in a script.",
         ClientValueKept = "client-value-kept": "A client can supply a header or query parameter that a step takes from claims or attributes."
             => "Set the value in a step without a condition, instead of appending it. Or remove the name in an earlier step.",
         ConditionCanFail = "condition-can-fail": "A protective step is skipped if a header, a claim or another value is missing, because a condition then fails."
@@ -20,25 +22,33 @@ codes! {
             => "Check the converted definition, which `tidegate export` prints, and keep that in place of the old file.",
         Default = "default": "A value is not known, and the default is used in its place."
             => "Use one of the values that `tidegate explain` lists for the field.",
+        EncodedParameter = "encoded-parameter": "The condition of a protective step compares a query parameter with a text that clients can percent-encode."
+            => "Decode the value with `T(java.net.URLDecoder).decode(value, 'UTF-8')`.",
         ExactButOpen = "exact-but-open": "An exact limit admits every request while its counter is unreachable."
             => "Set `onUnreachable: closed`, or choose another `mode`.",
         GraviteeDifference = "gravitee-difference": "A part of a document in one of Gravitee's formats behaves differently in Tidegate."
             => "Check that the behaviour suits the API, and keep the manifest that `tidegate export` prints in place of the file.",
-        InvalidPattern = "invalid-pattern": "A variable of a path pattern has an invalid regular expression, so its rule denies more than it should."
-            => "Correct the expression, or write `*` for one segment and `**` for several.",
+        InvalidPattern = "invalid-pattern": "A path pattern has an invalid regular expression, or syntax that has another meaning in an Ant pattern."
+            => "Correct the pattern. Write `*` for one segment and `**` for several.",
         KeyInClear = "key-in-clear": "A provider's key is written in the definition."
             => "Read the key from a secret or an encrypted property.",
         LeftOut = "left-out": "A field or document has no counterpart in Tidegate, and is not stored."
             => "Remove it from the file.",
+        ListComparison = "list-comparison": "The condition of a protective step compares all values of a header or parameter with one text."
+            => "Compare one value, as in `#request.headers.getFirst('X') == 'a'`.",
         McpIssuer = "mcp-issuer": "An MCP API requires tokens, but names no authorisation server."
             => "Set `authorizationServers` in the MCP entrypoint.",
         McpResource = "mcp-resource": "An MCP API requires tokens, but does not state its own URL."
             => "Set `resource` in the MCP entrypoint.",
         MisplacedStep = "misplaced-step": "A step of a shared policy group or of the organisation cannot work in its flow, or in an API that runs it."
             => "Change the step or its flow, as the message says.",
+        MissingDictionary = "missing-dictionary": "An expression reads a dictionary or an entry that is not deployed in the environment."
+            => "Deploy the dictionary with that entry, correct the expression, or give it a default with `?:`.",
+        UnknownServer = "unknown-server": "A listener's `servers` has an ID that none of the API's edges has for that protocol."
+            => "Correct the ID, or start an edge with that server.",
         MissingGroup = "missing-group": "A step names a shared policy group that does not exist."
             => "Create the group, or correct the reference.",
-        MissingResource = "missing-resource": "A step or plan names no resource, or one that the API does not have."
+        MissingResource = "missing-resource": "A step or plan names no resource, one that the API does not have, or one of the wrong type."
             => "Add an enabled resource to `resources`, and refer to it by its name.",
         NoEffect = "no-effect": "A setting has no effect in this type of API, or without another setting."
             => "Remove the setting.",
@@ -54,8 +64,10 @@ codes! {
             => "Correct the value. Variables such as `${NAME}` are not substituted: use a property, a dictionary or a secret.",
         SelectorPath = "selector-path": "A selector begins with the listener's path, although it is compared with the path after that."
             => "Remove the listener's path from the selector. If requests do repeat it, write the selector without its first slash.",
-        UncheckedMethod = "unchecked-method": "A script or `oas-validation` follows an override of the method, and does not check the new method."
-            => "Move the step before the override, and restrict the new method with `resource-filtering`.",
+        SkippedForTools = "skipped-for-tools": "A step depends on the MCP path, so it has no effect on tool calls."
+            => "Give its flow a selector of type `mcp` instead, or the paths of the tools.",
+        UncheckedMethod = "unchecked-method": "A step that can reject requests does not check a method that another step has overridden."
+            => "Select the step for the client's method too, or restrict the new method with `resource-filtering` after the override.",
         Undeployable = "undeployable": "`apply --deploy` rejects the document."
             => "Give the field the expected value.",
         UndeployableStep = "undeployable-step": "A step uses something that edges cannot run."
@@ -80,6 +92,8 @@ codes! {
             => "Choose another security type, or close the plan.",
         UnusedStep = "unused-step": "A step is in a phase in which it does nothing."
             => "Move the step to a phase that its policy supports, or remove it.",
+        WhitelistVariable = "whitelist-variable": "A whitelist has a named variable, which admits requests that edges of 0.2.0 deny."
+            => "If those requests should pass, write the variable without a name, as `{:.+}` or `{:[0-9]+}`. Otherwise list the allowed paths.",
     }
 
     "Applying and deploying" {
@@ -155,6 +169,8 @@ codes! {
             => "Choose another host or path, unless this is intended.",
         RouteTaken = "route-taken": "A path takes requests from another team's API."
             => "Choose another host or path, unless this is intended.",
+        ScoreBelowMinimum = "score-below-minimum": "An API is below the minimum score only for advisory findings, which block no deployment."
+            => "List the findings with `tidegate score --api`, and fix them.",
         ShadowedName = "shadowed-name": "A name or ID also identifies another resource."
             => "Rename one of the resources.",
         StaleEtag = "stale-etag": "A document has an etag, but its resource does not exist."

@@ -1,4 +1,4 @@
-//! Recognises the steps that deny access.
+//! Recognises the steps that deny access or reject content.
 
 use tidegate_model::api::Step;
 use tidegate_policy::{Placement, Protection};
@@ -9,7 +9,7 @@ use crate::{
     routing::shared_policy_group::{NoGroups, PolicyGroups},
 };
 
-/// Returns whether an enabled step, or one of a shared group, denies access as it is configured.
+/// Returns whether an enabled step, or one of a shared group, denies requests as it is configured.
 pub fn denies_access(steps: &[Step], groups: &dyn PolicyGroups) -> bool {
     steps.iter().filter(|step| step.enabled).any(|step| {
         if let Some(reference) = step.shared_policy_group() {
@@ -25,10 +25,10 @@ pub fn denies_access(steps: &[Step], groups: &dyn PolicyGroups) -> bool {
         match policy.declaration().protection {
             Protection::Access => true,
             Protection::Routing | Protection::Custom | Protection::Validation => {
-                policy
-                    .check(&configuration, &Placement::default())
-                    .protection
-                    == Protection::Access
+                let report = policy.check(&configuration, &Placement::default());
+                report.protection == Protection::Access
+                    || (report.protection == Protection::Validation
+                        && !report.checks_only_client_method)
             }
             Protection::None | Protection::Limit => false,
         }

@@ -2,6 +2,7 @@
 
 mod config_errors;
 mod denial;
+mod deny_only;
 mod steps;
 
 pub(crate) use config_errors::collect_errors;

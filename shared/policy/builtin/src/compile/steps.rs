@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use serde_json::Value;
-use tidegate_expression::{Condition, Requirements};
+use tidegate_expression::{Condition, ConditionEffect, Requirements};
 use tidegate_model::{Violation, api::Step};
 use tidegate_policy::{
     Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, Protection,
     RegisteredPolicy,
 };
 
-use super::{config_errors::collect_errors, denial::denies_access};
+use super::{config_errors::collect_errors, denial::denies_access, deny_only::restricted};
 use crate::{
     configuration::normalized,
     kafka::support::Conditional,
@@ -96,6 +96,7 @@ pub fn compile_wrapped_steps(
         };
         let result = result.and_then(|compiled| {
             compiled
+                .map(restricted)
                 .map(|compiled| with_message_condition(compiled, step, &path, ctx.phase))
                 .transpose()
         });
@@ -266,7 +267,9 @@ fn condition_around(
 ) -> Result<Option<Condition>, Violation> {
     let mut condition = condition_of(step, path)?;
     if let Some(condition) = &mut condition {
-        condition.checks_both_methods = denies_access(inner, &NoGroups);
+        if denies_access(inner, &NoGroups) {
+            condition.effect = ConditionEffect::Denies;
+        }
         let enabled = inner.iter().filter(|step| step.enabled);
         for declared in enabled.filter_map(|step| Some(find(&step.policy)?.declaration())) {
             condition.guards_access |= declared.restricts_mcp();

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use tidegate_expression::{Condition, EvalError};
+use tidegate_expression::{Condition, ConditionEffect, EvalError};
 
-use super::Exchange;
+use super::{Exchange, Invoker};
 
 /// Maximum number of failed conditions listed per exchange; further ones are only counted.
 const LISTED_MAX: usize = 16;
@@ -47,7 +47,7 @@ impl Exchange {
     }
 
     /// Evaluates a condition. That of an access list also holds if it does for the MCP message behind the request.
-    /// That of a step that denies access also holds if it does for an overridden method.
+    /// That of a step that denies access also holds if it does for [another reading](Self::holds_for_other_reading).
     ///
     /// # Errors
     /// As [`Condition::evaluate`].
@@ -56,14 +56,29 @@ impl Exchange {
         if condition.guards_access && self.holds_for_message(condition) {
             return Ok(true);
         }
-        if condition.checks_both_methods
-            && self.with_overridden_method(|other| condition.holds(other)) == Some(true)
-        {
+        if condition.effect == ConditionEffect::Denies && self.holds_for_other_reading(condition) {
             return Ok(true);
         }
         let result = condition.evaluate(self);
         self.request.content.record_condition(condition);
         result
+    }
+
+    /// Returns whether a condition holds for an overridden method, or inside the text of a single audience.
+    #[must_use]
+    pub fn holds_for_other_reading(&self, condition: &Condition) -> bool {
+        condition.holds_inside_audience(self)
+            || self.with_overridden_method(|other| condition.holds(other)) == Some(true)
+    }
+
+    /// Adopts the denials that steps have left on a copy: an ambiguous body, and a mock in place of the endpoint.
+    pub fn adopt_denials(&mut self, copy: Self) {
+        if copy.request.content.is_ambiguous() {
+            self.request.content.copy_ambiguity(&copy.request.content);
+        }
+        if !matches!(copy.invoker, Invoker::Endpoint) {
+            self.invoker = copy.invoker;
+        }
     }
 
     #[cold]

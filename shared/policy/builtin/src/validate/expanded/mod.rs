@@ -3,13 +3,17 @@
 //! `steps` lists every step with its place, `rules` judges one by its policy's declaration, and `verdict` addresses
 //! the findings. A rule therefore holds for a step wherever it is written.
 
+mod audience;
+mod conditions;
 mod organization;
+mod overrides;
 mod rules;
 mod steps;
 #[cfg(test)]
 mod tests;
+mod tool_calls;
 mod verdict;
 
+pub use organization::{listener_paths, selector_with_listener_path};
 pub use steps::SharedFlows;
-pub(super) use verdict::check_alone;
-pub use verdict::{ExpandedCheck, Verdict, check_expanded};
+pub use verdict::{ExpandedCheck, Verdict, check_alone, check_expanded};

@@ -5,24 +5,24 @@ use std::{
     ptr,
 };
 
-use tidegate_expression::UnguardedValues;
 use tidegate_model::{
     Notice, NoticeCode,
-    api::{Api, ApiKind, Flow, Selector, Step},
+    api::{Api, ApiKind, Flow, Step},
     asset::SharedPolicyGroup,
 };
 use tidegate_policy::{ApiTypes, CallerUse, Phase, Placement, Protection};
 
-use super::steps::{Owner, PlacedStep, enabled};
+use super::{
+    conditions::failing_step_conditions,
+    steps::{Owner, PlacedStep, enabled},
+    tool_calls::skipped_for_tools,
+};
 use crate::{
     configuration::normalized,
     registry::find,
     routing::shared_policy_group::{PolicyGroups, phase_of},
     validate::flows::NEEDS_MCP,
 };
-
-/// The longest condition that a remedy repeats.
-const QUOTED_BYTES_MAX: usize = 200;
 
 /// Limits the work on the steps of groups, which grows with references times steps. The unit is a byte of configuration.
 const WORK_MAX: usize = 64 << 20;
@@ -32,11 +32,11 @@ const WORK_PER_STEP: usize = 2048;
 pub(super) struct Rules<'a> {
     api: Option<ApiKind>,
     has_mcp: bool,
+    /// The MCP path, if the API serves its operations as tools.
+    tools_path: Option<String>,
     flows_by_policy: HashMap<&'a str, Vec<&'a Flow>>,
     /// Whether an earlier step may have authenticated a user.
     has_user: bool,
-    /// Whether an earlier step may have overridden the method.
-    has_override: bool,
     work: usize,
 }
 
@@ -75,12 +75,16 @@ impl<'a> Rules<'a> {
                 }
             }
         }
+        let mcp = api.and_then(Api::mcp);
         Self {
             api: api.map(|api| api.kind),
-            has_mcp: api.is_some_and(|api| api.mcp().is_some()),
+            has_mcp: mcp.is_some(),
+            tools_path: mcp
+                .and_then(Result::ok)
+                .filter(|mcp| !mcp.tools.is_empty() && !mcp.path.is_empty())
+                .map(|mcp| mcp.path),
             flows_by_policy,
             has_user: false,
-            has_override: false,
             work: 0,
         }
     }
@@ -130,6 +134,11 @@ impl<'a> Rules<'a> {
         for notice in &mut found.notices {
             notice.path = format!("{}.{}", placed.path, notice.path);
         }
+        if let Some(path) = &self.tools_path {
+            found
+                .notices
+                .extend(skipped_for_tools(placed, &configuration, path));
+        }
         if placed.owner == Owner::Organization && placed.phase == Phase::Request {
             found
                 .notices
@@ -137,16 +146,6 @@ impl<'a> Rules<'a> {
             self.has_user |= report.caller == CallerUse::Establishes
                 || declaration.protection == Protection::Custom;
         }
-        if self.has_override && report.checks_only_client_method && placed.phase == Phase::Request {
-            let message =
-                "an earlier step can override the method, and this step sees only the client's";
-            found.notices.push(Notice::new(
-                NoticeCode::UncheckedMethod,
-                &placed.path,
-                message,
-            ));
-        }
-        self.has_override |= report.overrides_method;
         // A Kafka step is never skipped because its condition fails.
         found.is_protective =
             report.protection.is_protective() && declaration.api_types != ApiTypes::Kafka;
@@ -222,43 +221,4 @@ pub(super) fn wrong_group(group: &SharedPolicyGroup, api: ApiKind, phase: Phase)
     (phase_of(group.phase) != phase).then(|| {
         format!("a shared policy group of the phase {required}: {name:?} is of the phase {actual}")
     })
-}
-
-pub(super) fn failing_step_conditions(placed: &PlacedStep<'_>) -> impl Iterator<Item = Notice> {
-    [
-        ("condition", &placed.step.condition),
-        ("messageCondition", &placed.step.message_condition),
-    ]
-    .into_iter()
-    .filter_map(move |(field, source)| {
-        failing_condition(source.as_deref()?, format!("{}.{field}", placed.path))
-    })
-}
-
-pub(super) fn failing_flow_condition(placed: &PlacedStep<'_>) -> Option<Notice> {
-    let (flow, path) = placed.flow.as_ref()?;
-    flow.selectors
-        .iter()
-        .enumerate()
-        .find_map(|(index, selector)| match selector {
-            Selector::Condition { condition } => {
-                failing_condition(condition, format!("{path}.selectors[{index}].condition"))
-            }
-            _ => None,
-        })
-}
-
-fn failing_condition(source: &str, path: String) -> Option<Notice> {
-    let mut found = UnguardedValues::of_condition(source)?;
-    if found.expression.len() > QUOTED_BYTES_MAX {
-        found.expression = "…".to_owned();
-    }
-    found.values.dedup();
-    let values = found.values.join(" or ");
-    let message = format!(
-        "the condition fails without a usable {values}, and a protective step is then skipped"
-    );
-    let (run, skip) = (found.guarded(true), found.guarded(false));
-    let remedy = format!("Write `{run}` to run the step in that case, or `{skip}` to skip it.");
-    Some(Notice::new(NoticeCode::ConditionCanFail, path, message).with_remedy(remedy))
 }

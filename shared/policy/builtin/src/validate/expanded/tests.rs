@@ -311,3 +311,141 @@ fn a_script_that_reads_the_method_after_an_override_gets_a_warning() {
         assert_eq!(codes(&notices), expected, "{script}");
     }
 }
+
+fn paths(notices: &[Notice], code: &str) -> String {
+    let found = notices.iter().filter(|notice| notice.code.as_str() == code);
+    Vec::from_iter(found.map(|notice| notice.path.as_str())).join(" ")
+}
+
+#[test]
+fn a_step_that_edges_skip_for_an_overridden_method_gets_a_warning() {
+    let change = step("policy-override-request-method", &json!({"method": "put"}));
+    let assign = step(
+        "policy-assign-attributes",
+        &json!({"attributes": [{"name": "gravitee.attribute.request.method", "value": "PUT"}]}),
+    );
+    let (limit, deny) = (
+        step("rate-limit", &json!({})),
+        step(
+            "javascript",
+            &json!({"script": "result.state = State.FAILURE"}),
+        ),
+    );
+    let mut conditional = limit.clone();
+    conditional["condition"] = json!("{#request.method == 'PUT'}");
+    let on = |path: &str, methods: &[&str], step: &Value| json!({"selectors": [{"type": "http", "path": path, "methods": methods}], "request": [step]});
+    for (mode, first, second, warns) in [
+        ("default", &change, on("/", &["PUT"], &limit), true),
+        ("default", &assign, on("/", &["PUT"], &limit), true),
+        ("default", &change, on("/", &[], &conditional), true),
+        (
+            "default",
+            &assign,
+            on("/", &[], &step("oas-validation", &json!({}))),
+            true,
+        ),
+        ("best-match", &change, on("/:id", &["PUT"], &deny), true),
+        ("default", &change, on("/", &["PUT"], &deny), false),
+        ("default", &change, on("/", &["GET", "PUT"], &limit), false),
+        ("default", &change, on("/", &["POST"], &limit), false),
+        ("default", &change, on("/c", &["PUT"], &limit), false),
+    ] {
+        let api = api("proxy", mode, &json!([on("/b", &["GET"], first), second]));
+        let found = check_expanded(&api, SharedFlows::NONE).own.notices;
+        assert_eq!(
+            paths(&found, "unchecked-method"),
+            if warns { "flows[1].request[0]" } else { "" },
+            "{mode} {second}"
+        );
+    }
+    let Asset::Organization(organization) = organization(&json!([change])) else {
+        panic!("not an organisation")
+    };
+    let shared = SharedFlows {
+        organization: Some(&organization),
+        ..SharedFlows::NONE
+    };
+    let found = check_expanded(
+        &api("proxy", "default", &json!([on("/", &["PUT"], &limit)])),
+        shared,
+    );
+    assert_eq!(
+        paths(&found.shared.notices, "unchecked-method"),
+        "flows[0].request[0]"
+    );
+}
+
+#[test]
+fn a_search_in_the_audience_gets_a_warning_unless_it_has_one_meaning() {
+    let all = "flows[0].selectors flows[0].request[0] flows[0].request[1]";
+    for (search, expected) in [
+        ("@.contains('-test')", all),
+        ("(@ ?: '').indexOf('a') >= 0", all),
+        ("@.toString().contains('-test')", ""),
+        ("@[0].contains('-test')", ""),
+        ("@.containsAll({'a'})", ""),
+        ("[].concat(@).includes('a')", ""),
+    ] {
+        let text = format!("{{{search}}}").replace('@', "#context.attributes['jwt.claims']['aud']");
+        let steps =
+            json!([{"policy": "mock", "condition": text}, step("mock", &json!({"content": text}))]);
+        let flows =
+            json!([{"selectors": [{"type": "condition", "condition": text}], "request": steps}]);
+        let found = check_expanded(&api("proxy", "default", &flows), SharedFlows::NONE);
+        assert_eq!(
+            paths(&found.own.notices, "audience-search"),
+            expected,
+            "{search}"
+        );
+    }
+}
+
+#[test]
+fn steps_that_miss_the_requests_they_mean_are_reported() {
+    let strip = step("transform-headers", &json!({"removeHeaders": ["x"]}));
+    let filter = |list: &str| step("resource-filtering", &json!({list: [{"pattern": "/mcp"}]}));
+    let when = |condition: &str| {
+        let mut step = rbac();
+        step["condition"] = json!(condition);
+        json!({"request": [step]})
+    };
+    let on_path = json!([{"type": "http", "path": "/mcp"}]);
+    for (flow, expected) in [
+        (
+            json!({"selectors": on_path, "request": [strip]}),
+            "skipped-for-tools",
+        ),
+        (
+            json!({"selectors": on_path, "request": [rbac(), strip]}),
+            "",
+        ),
+        (
+            json!({"selectors": on_path, "request": [rbac()], "response": [strip]}),
+            "skipped-for-tools",
+        ),
+        (
+            json!({"request": [filter("blacklist")]}),
+            "skipped-for-tools",
+        ),
+        (json!({"request": [filter("whitelist")]}), ""),
+        (when("{#request.headers['x'] == 'a'}"), "list-comparison"),
+        (when("{#request.pathInfo == '/mcp'}"), ""),
+        (
+            when("{#context.attributes['p'] == '/mcp'}"),
+            "skipped-for-tools",
+        ),
+        (
+            when("{#request.params.getFirst('to') == 'a@b.test'}"),
+            "encoded-parameter",
+        ),
+        (when("{#request.params.getFirst('to') == 'admin'}"), ""),
+    ] {
+        let tool = json!({"toolDefinition": {"name": "t"}, "gatewayMapping": {"http": {"method": "GET", "path": "/t"}}});
+        let entrypoint = json!({"type": "mcp", "configuration": {"tools": [tool]}});
+        let listener =
+            json!({"type": "http", "paths": [{"path": "/a"}], "entrypoints": [entrypoint]});
+        let api = json!({"id": "a", "name": "a", "apiVersion": "1", "type": "proxy", "listeners": [listener], "flows": [flow]});
+        let checked = check_expanded(&Api::from_canonical(&api).unwrap(), SharedFlows::NONE);
+        assert_eq!(codes(&checked.own.into_warnings()), expected, "{flow}");
+    }
+}

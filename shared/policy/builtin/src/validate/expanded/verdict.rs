@@ -7,8 +7,11 @@ use tidegate_model::{
 };
 
 use super::{
+    audience,
+    conditions::{failing_flow_condition, failing_step_conditions},
     organization::unprotected,
-    rules::{Rules, failing_flow_condition, failing_step_conditions, wrong_group},
+    overrides::unchecked_methods,
+    rules::{Rules, wrong_group},
     steps::{self, Owner, PlacedStep, SharedFlows},
 };
 use crate::{
@@ -43,12 +46,22 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
     let (steps, mut checked) = (steps::of_api(api), ExpandedCheck::default());
     let mut rules = Rules::new(Some(api), &steps, shared.groups);
     for placed in &steps {
+        checked.own.warn(audience::in_step(placed));
         let reference = placed.step.shared_policy_group();
         match reference.and_then(|name| shared.groups.find(name)) {
             Some(group) => checked.shared.add_group(api, &mut rules, placed, group),
             None => checked.own.add_step(&mut rules, placed),
         }
     }
+    checked.own.warn(audience::in_selection_rules(api));
+    checked.own.warn(unchecked_methods(&[], &steps, &NoGroups));
+    let organization = shared
+        .organization
+        .filter(|_| api.runs_organization_flows());
+    let earlier = organization.map(steps::of_organization).unwrap_or_default();
+    checked
+        .shared
+        .warn(unchecked_methods(&earlier, &steps, shared.groups));
     checked
         .shared
         .notices
@@ -65,18 +78,16 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
     checked.shared.warn(
         shared
             .organization
-            .and_then(|organization| unprotected(api, organization)),
+            .and_then(|it| it.flows.iter().find_map(|flow| unprotected(api, flow))),
     );
-    if let Some(organization) = shared.organization
-        && api.runs_organization_flows()
-    {
+    if let Some(organization) = organization {
         checked.shared.add_organization(api, organization);
     }
     checked
 }
 
 /// Returns the warnings about a group or the organisation's flows that hold for every API.
-pub(in crate::validate) fn check_alone(asset: &Asset) -> Vec<Notice> {
+pub fn check_alone(asset: &Asset) -> Vec<Notice> {
     match asset {
         Asset::SharedPolicyGroup(group) => warnings(None, &steps::of_group(group, None)),
         Asset::Organization(organization) => warnings(None, &steps::of_organization(organization)),
@@ -88,11 +99,13 @@ fn warnings(api: Option<&Api>, steps: &[PlacedStep<'_>]) -> Vec<Notice> {
     let (mut rules, mut verdict) = (Rules::new(api, steps, &NoGroups), Verdict::default());
     for placed in steps {
         verdict.add_step(&mut rules, placed);
+        verdict.warn(audience::in_step(placed));
         verdict.warn(
             api.into_iter()
                 .flat_map(|api| missing_resources(api, placed)),
         );
     }
+    verdict.warn(unchecked_methods(&[], steps, &NoGroups));
     verdict.into_warnings()
 }
 

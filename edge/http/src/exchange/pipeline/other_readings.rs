@@ -1,21 +1,17 @@
-//! Lets the flows that select an overridden method deny a request. They run on a copy, so that they grant nothing.
+//! Lets the flows that select an overridden method, or a part of a single audience, deny a request. They run on a copy, so
+//! that they grant nothing.
 
 use std::ops::Range;
 
 use tidegate_edge_core::flow::{Flows, Selection};
-use tidegate_policy::{Failure, Invoker, Outcome, Phase};
+use tidegate_policy::{Failure, Outcome, Phase};
 
 use super::state::RequestPipeline;
 use crate::exchange::failures::{Interruption, ambiguous_content};
 
 impl RequestPipeline<'_> {
-    #[inline]
-    pub(super) fn must_check_overridden_method(&self, flows: &Flows) -> bool {
-        flows.has_guards() && self.exchange.overridden_method().is_some()
-    }
-
     /// Runs the request steps of such flows among `positions`, except the `chosen` ones.
-    pub(super) async fn check_overridden_method(
+    pub(super) async fn check_other_readings(
         &mut self,
         flows: &Flows,
         positions: Range<usize>,
@@ -35,7 +31,7 @@ impl RequestPipeline<'_> {
         let selecting =
             self.exchange
                 .run_or_offload(services, effort, flows, move |flows, exchange| {
-                    flows.denying_overridden_method(positions, exchange)
+                    flows.denying_other_reading(positions, exchange)
                 });
         let mut denying = selecting.await.map_err(Box::<Failure>::from)?;
         denying.retain(|position| chosen.iter().all(|chosen| chosen != *position));
@@ -55,10 +51,7 @@ impl RequestPipeline<'_> {
             if copy.request.content.is_ambiguous() {
                 return Err(ambiguous_content().into());
             }
-            // A mock denies by replacing the endpoint.
-            if !matches!(copy.invoker, Invoker::Endpoint) {
-                self.exchange.invoker = copy.invoker;
-            }
+            self.exchange.adopt_denials(copy);
         }
         Ok(())
     }

@@ -1,0 +1,86 @@
+//! An overridden method and a part of a single audience can deny a request, and grant nothing.
+
+use serde_json::{Value, json};
+use tidegate_edge_testkit::definition::{api, object, snapshot};
+
+use crate::{
+    client::send,
+    edge::Edge,
+    tokens::{SECRET, client, token, token_plan},
+    upstream::Upstream,
+};
+
+/// Sends a POST for the audience `orders-test`, which the plan turns into a PUT.
+fn status(rule: &str, flows: &Value) -> u16 {
+    let upstream = Upstream::echo("a");
+    let mut plan = token_plan("gold", &json!({"extractClaims": true}));
+    plan["selectionRule"] = json!(rule);
+    plan["flows"] = json!([{"request": [{"policy": "policy-override-request-method", "configuration": {"method": "PUT"}}]}]);
+    let mut definition = api("api", "/", &[&upstream.url()]);
+    definition["plans"] = json!([plan]);
+    definition["flows"] = flows.clone();
+    let edge = Edge::start(&snapshot(
+        1,
+        vec![object(definition)],
+        vec![client("s", "gold", "app")],
+    ));
+    let bearer = format!(
+        "Bearer {}",
+        token(SECRET, &json!({"azp": "app", "aud": "orders-test"}))
+    );
+    let response = send(
+        edge.address,
+        "POST",
+        "/",
+        &[("authorization", &bearer)],
+        "{}",
+    );
+    assert!(!response.body.contains("x-role"), "{flows}");
+    response.status
+}
+
+#[test]
+fn a_step_or_flow_that_selects_another_reading_only_denies() {
+    let script = |denies: bool| json!({"script": format!("request.headers.set('X-Role', 'a'); result.code = 403; if ({denies}) result.state = State.FAILURE")});
+    for (policy, configuration, expected) in [
+        ("policy-interrupt", json!({"statusCode": 403}), 403),
+        (
+            "json-validation",
+            json!({"schema": r#"{"required": ["a"]}"#}),
+            400,
+        ),
+        ("javascript", script(true), 403),
+        ("javascript", script(false), 200),
+    ] {
+        for (condition, expected) in [
+            ("{#request.method == 'PUT'}", expected),
+            (
+                "{#context.attributes['jwt.claims']['aud'].contains('-test')}",
+                expected,
+            ),
+            (
+                "{#context.attributes['jwt.claims']['aud'].contains('shop')}",
+                200,
+            ),
+        ] {
+            let mut step = json!({"policy": policy, "configuration": configuration});
+            let by_flow = json!([{"selectors": [{"type": "condition", "condition": condition}], "request": [step]}]);
+            step["condition"] = json!(condition);
+            for flows in [by_flow, json!([{"request": [step]}])] {
+                assert_eq!(status("", &flows), expected, "{flows}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_selection_rule_must_hold_for_both_readings_of_an_audience() {
+    for (search, expected) in [
+        ("('orders-test')", 200),
+        ("('orders')", 401),
+        ("('-test') == false", 401),
+    ] {
+        let rule = format!("{{#context.attributes['jwt'].claims['aud'].contains{search}}}");
+        assert_eq!(status(&rule, &json!([])), expected, "{rule}");
+    }
+}
