@@ -1,5 +1,6 @@
 """The policy dynamic-routing."""
 
+import re
 from collections.abc import Iterator
 
 from harness.definitions import ENDPOINT, SERVICE, Variant, endpoint, flow, group, step
@@ -7,6 +8,7 @@ from harness.model import Api, Case, Differs
 from subjects._policies import FAILING, NULL, policy_api, server_error
 
 ROW = "`dynamic-routing`"
+DELIMITERS = "A value from a request has delimiters, and a step puts it into a URL"
 URLS = {
     "endpoint": "{#endpoints['second']}/{#group[0]}",
     "group": "{#endpoints['other']}/{#group[0]}",
@@ -42,6 +44,10 @@ def apis() -> Iterator[Api]:
         "lookahead": routing({r"/lookahead/(?!admin)(\w+)": "/{#group[0]}"}, Case("/user"), Case("/admin")),
         "joined": routing(
             {".*": "{#endpoints['second']}x"}, Case(differs=[Differs(ROW, "service.target", "/secondx", "/second/x")])
+        ),
+        "delimiter": routing(
+            {".*/(.*)": "/a?user={#group[0]}"},
+            Case("/a&b", differs=[Differs(DELIMITERS, "endpoint.target", re.compile(".*a&b"), re.compile(".*a%26b"))]),
         ),
         "unknown": routing({".*": "{#endpoints['none']}/a"}, Case()),
         "null": routing({".*": NULL}, Case("/a", differs=[Differs(ROW, "status", 200, 500)])),

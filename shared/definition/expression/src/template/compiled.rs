@@ -2,11 +2,11 @@
 
 use std::borrow::Cow;
 
-use super::split;
+use super::{split, url};
 use crate::{
     error::{CompileError, EvalError, EvalErrorKind},
     limits::{SOURCE_BYTES_MAX, TEXT_BYTES_MAX},
-    program::{Evaluator, Program, SecretUse},
+    program::{Evaluator, Operand, Origin, Program, SecretUse},
     requirements::Requirements,
     scope::Scope,
     value::{Text, Value},
@@ -176,6 +176,45 @@ impl Template {
             }
             Parts::Mixed(parts) => evaluate_mixed(parts, scope).map(|text| Some(Cow::Owned(text))),
         }
+    }
+
+    /// Evaluates a URL, in which a value from the request stays in the part where the template puts it.
+    /// Returns `None` for null.
+    ///
+    /// # Errors
+    /// As [`Template::evaluate`], and if such a value would leave the host name, or has a dot segment.
+    pub fn evaluate_url(&self, scope: &dyn Scope) -> Result<Option<Cow<'_, str>>, EvalError> {
+        let (mut evaluator, mut operands) = (Evaluator::new(scope), Vec::new());
+        let error = |kind| EvalError { position: 0, kind };
+        match &self.parts {
+            Parts::Literal(text) => return Ok(Some(Cow::Borrowed(text))),
+            Parts::Whole(program) => evaluator.operands(program, &mut operands)?,
+            Parts::Mixed(parts) => {
+                let mut length = 0;
+                for part in parts {
+                    let start = operands.len();
+                    match part {
+                        Part::Literal(text) => operands.push(Operand {
+                            text: text.clone(),
+                            origin: Origin::Definition,
+                        }),
+                        Part::Expression(program) => evaluator.operands(program, &mut operands)?,
+                    }
+                    length += operands[start..]
+                        .iter()
+                        .map(|operand| operand.text.len())
+                        .sum::<usize>();
+                    if length > TEXT_BYTES_MAX {
+                        return Err(error(EvalErrorKind::Limit("length of text")));
+                    }
+                }
+            }
+        }
+        if operands.is_empty() && !self.is_mixed() {
+            return Ok(None);
+        }
+        operands.retain(|operand| !operand.text.is_empty());
+        Ok(Some(url::join(&operands).map_err(error)?.into()))
     }
 
     /// Evaluates the template piece by piece, for callers that treat characters as special only in

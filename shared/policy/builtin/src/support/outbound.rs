@@ -65,7 +65,11 @@ impl CompiledCall {
 
     /// Evaluates the call in a scope.
     pub(crate) fn evaluate(&self, scope: &dyn Scope) -> Result<OutboundCall, String> {
-        let url = text(&self.url, scope, "url")?;
+        let url = self
+            .url
+            .evaluate_url(scope)
+            .map_err(|error| format!("url: {error}"))?
+            .unwrap_or_default();
         let uri = absolute(&encoded_url(url.trim()))?;
         let mut headers = HeaderMap::new();
         for header in &self.headers {
@@ -75,7 +79,12 @@ impl CompiledCall {
         }
         let body = match &self.body {
             None => Bytes::new(),
-            Some(body) => Bytes::from(text(body, scope, "body")?.into_owned()),
+            Some(body) => {
+                let text = body
+                    .evaluate_text(scope)
+                    .map_err(|error| format!("body: {error}"))?;
+                Bytes::from(text.unwrap_or_default().into_owned())
+            }
         };
         let mut request = http::Request::new(body);
         *request.method_mut() = self.method.clone();
@@ -86,13 +95,6 @@ impl CompiledCall {
             options: Arc::clone(&self.options),
         })
     }
-}
-
-fn text<'t>(template: &'t Template, scope: &dyn Scope, name: &str) -> Result<Cow<'t, str>, String> {
-    let text = template
-        .evaluate_text(scope)
-        .map_err(|error| format!("{name}: {error}"))?;
-    Ok(text.unwrap_or_default())
 }
 
 /// Encodes characters that are invalid in a URL, such as spaces from a decoded path parameter.

@@ -146,7 +146,7 @@ fn computed_source(
     now_ms: u64,
 ) -> Result<Arc<KeySource>, String> {
     let text = template
-        .evaluate_text(exchange)
+        .evaluate_url(exchange)
         .map_err(|error| format!("JWKS URL: {error}"))?
         .ok_or("the JWKS URL evaluates to null")?;
     let url = parse_http_url(&text).ok_or("the JWKS URL is not absolute")?;

@@ -170,7 +170,7 @@ impl Breaker {
         let effort = exchange.effort(template.needs());
         let evaluating =
             exchange.run_or_offload(services, effort, template, |template, exchange| {
-                let url = template.evaluate_text(exchange);
+                let url = template.evaluate_url(exchange);
                 url.map(|url| url.map(Cow::into_owned))
             });
         let url = evaluating

@@ -112,7 +112,7 @@ impl Rules {
             let groups = Groups::new(exchange, &pattern, &found);
             let url = rule
                 .url
-                .evaluate_text(&groups)
+                .evaluate_url(&groups)
                 .map_err(|error| format!("url: {error}"))?
                 .ok_or("url: null")?;
             // The name of an endpoint may have spaces, and is not part of the URL.

@@ -84,7 +84,7 @@ impl Rules {
             };
             let location = rule
                 .location
-                .evaluate_text(&Groups::new(exchange, &pattern, &found))
+                .evaluate_url(&Groups::new(exchange, &pattern, &found))
                 .map_err(|error| format!("location: {error}"))?
                 .ok_or("location: null")?;
             // Encode it, so that a client-controlled value cannot inject headers.

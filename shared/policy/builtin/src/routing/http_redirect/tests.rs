@@ -66,6 +66,13 @@ fn the_first_rule_is_taken_and_patterns_may_be_computed() {
 }
 
 #[test]
+fn a_group_adds_no_parameter() {
+    let configuration = json!({"rules": [{"path": "/(.*)", "location": "/find?q={#group[0]}"}]});
+    let found = redirect(&configuration, "/shop/a&b");
+    assert_eq!(found, Some((301, "/find?q=a%26b".to_owned())));
+}
+
+#[test]
 fn location_cannot_inject_headers() {
     let configuration = json!({"rules": [
         {"path": "/(.*)", "location": "/{T(java.net.URLDecoder).decode(#group[0])}"}

@@ -34,7 +34,7 @@ impl PolicyKind for TrafficShadowing {
     const DECLARATION: Declaration = Declaration {
         api_types: ApiTypes::Http,
         phases: &[Phase::Request],
-        body: BodyUse::Reads,
+        body: BodyUse::Configurable,
         protection: Protection::None,
         caller: CallerUse::None,
     };
@@ -55,9 +55,12 @@ impl PolicyKind for TrafficShadowing {
             headers,
             needs,
             options: Arc::default(),
+            grpc_options: Arc::new(CallOptions {
+                is_http2: true,
+                ..CallOptions::default()
+            }),
         };
-        // The body is sent twice.
-        needs.request_content = true;
+
         Ok(around_call(shadow, needs))
     }
 }
@@ -76,9 +79,14 @@ struct Shadow {
     /// The data that the expressions in target and headers read.
     needs: Requirements,
     options: Arc<CallOptions>,
+    grpc_options: Arc<CallOptions>,
 }
 
 impl Interceptor for Shadow {
+    fn repeats_request(&self) -> bool {
+        true
+    }
+
     fn around<'a>(
         &'a self,
         exchange: &'a mut Exchange,
@@ -92,7 +100,17 @@ impl Interceptor for Shadow {
                 shadow.copy(exchange)
             });
             match copying.await {
-                Ok(Ok(call)) => send(call, services),
+                Ok(Ok(mut call)) => match inner.request_stream() {
+                    None => send(call, services),
+                    // The client of a two-way call may wait for a response before it ends its request.
+                    Some(stream) => {
+                        let services = services.clone();
+                        stream.copy(Box::new(move |body| {
+                            *call.request.body_mut() = body;
+                            send(call, &services);
+                        }));
+                    }
+                },
                 Ok(Err(cause)) => tracing::debug!(cause, "request not shadowed"),
                 Err(cause) => tracing::debug!(%cause, "request not shadowed"),
             }
@@ -105,7 +123,7 @@ impl Shadow {
     fn copy(&self, exchange: &Exchange) -> Result<OutboundCall, String> {
         let target = self
             .target
-            .evaluate_text(exchange)
+            .evaluate_url(exchange)
             .map_err(|error| format!("target: {error}"))?
             .unwrap_or_default();
         let mut query = exchange.request.query.clone();
@@ -141,7 +159,10 @@ impl Shadow {
         *request.headers_mut() = headers.into_map();
         Ok(OutboundCall {
             request,
-            options: Arc::clone(&self.options),
+            options: Arc::clone(match exchange.request.is_grpc() {
+                true => &self.grpc_options,
+                false => &self.options,
+            }),
         })
     }
 }
@@ -169,6 +190,9 @@ fn destination(exchange: &Exchange, target: &str, query: &Query) -> Result<Uri, 
         }
         _ => target.to_owned(),
     };
+    if url.starts_with("grpc://") || url.starts_with("grpcs://") {
+        url.replace_range(.."grpc".len(), "http");
+    }
     if let Some(query) = query.to_text() {
         url.push(if url.contains('?') { '&' } else { '?' });
         url.push_str(&query);
