@@ -194,8 +194,8 @@ impl AsyncPolicy for Filter {
         let gathered = self.request_addresses(exchange).and_then(|found| {
             Ok((
                 found,
-                self.denied.rules(exchange)?,
-                self.allowed.rules(exchange)?,
+                self.denied.rules(exchange, true)?,
+                self.allowed.rules(exchange, false)?,
             ))
         });
         let (found, denied, allowed) = match gathered {
