@@ -23,6 +23,7 @@ mod types;
 mod v2;
 mod yaml;
 
+pub use differences::ignored_schema_keyword;
 pub use fields::unknown_security_settings;
 pub use formats::{entry_key, export, export_application, export_asset, native::API_VERSION};
 pub use lines::Lines;

@@ -11,4 +11,5 @@ mod tests;
 mod tokens;
 mod walk;
 
+pub use steps::ignored_schema_keyword;
 pub(super) use walk::{BARE_CONDITION, notices};

@@ -108,15 +108,26 @@ fn json_validation(configuration: &Value, report: &mut dyn FnMut(&str, &str)) {
             "a response that is not JSON passes too; Gravitee responds 500",
         );
     }
-    let is_newer = schema["$schema"]
-        .as_str()
-        .is_some_and(|draft| !draft.contains("draft-04"));
-    if is_newer && let Some(keyword) = newer_keyword(&schema) {
+    if !is_draft_4(&schema)
+        && let Some(keyword) = newer_keyword(&schema)
+    {
         let message = format!(
             "keywords after draft 4, such as {keyword}, can reject a body; Gravitee ignores them"
         );
         report("schema", &message);
     }
+}
+
+/// Returns a keyword of a JSON schema that validates nothing, because the schema is read as draft 4.
+#[must_use]
+pub fn ignored_schema_keyword(schema: &Value) -> Option<&str> {
+    newer_keyword(schema).filter(|_| is_draft_4(schema))
+}
+
+fn is_draft_4(schema: &Value) -> bool {
+    schema["$schema"].as_str().is_none_or(|draft| {
+        draft.contains("draft-04") || draft.ends_with("json-schema.org/schema#")
+    })
 }
 
 fn newer_keyword(schema: &Value) -> Option<&str> {
@@ -167,6 +178,8 @@ fn resource_filtering(configuration: &Value, report: &mut dyn FnMut(&str, &str))
                 .filter_map(|rest| rest.split_once('}'));
             let message = if pattern.contains("**/") && pattern.ends_with("/*") {
                 "the final * also matches a path that ends in a slash; in Gravitee it does not after **"
+            } else if pattern.ends_with("/*/") || pattern.trim_end_matches('/').ends_with("/*/**") {
+                "/a/ matches /a/*/** and not /a/*/; in Gravitee it is the reverse"
             } else if pattern != pattern.trim() || variables.any(|(inner, _)| inner.contains('/')) {
                 "a pattern works with spaces around it, or with a slash in braces; in Gravitee it matches nothing"
             } else {

@@ -9,9 +9,10 @@ use jsonschema::{Draft, Retrieve, Uri};
 use serde_json::Value;
 use tidegate_expression::{Template, Text};
 use tidegate_json::LazyDocument;
+use tidegate_model::{Notice, NoticeCode, document::ignored_schema_keyword};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
+    Exchange, Failure, Outcome, Placement, PolicyKind, Progress, Protection, Services, StepReport,
 };
 
 use super::config::JsonValidationConfig;
@@ -40,7 +41,7 @@ impl PolicyKind for JsonValidation {
         protection: Protection::Validation,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_keywords)];
     type Config = JsonValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -60,6 +61,17 @@ impl PolicyKind for JsonValidation {
             allows_invalid_responses: config.straight_respond_mode.unwrap_or(false),
         };
         Ok(on_either_half(policy, needs))
+    }
+}
+
+fn check_keywords(config: &JsonValidationConfig, _: &Placement<'_>, report: &mut StepReport) {
+    let schema: Value = serde_json::from_str(&config.schema).unwrap_or_default();
+    if let Some(keyword) = ignored_schema_keyword(&schema) {
+        let message = format!("'{keyword}' is ignored, because the schema is read as draft 4");
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.schema", message);
+        report
+            .notices
+            .push(notice.with_remedy("Name a draft that has the keyword in `$schema`."));
     }
 }
 

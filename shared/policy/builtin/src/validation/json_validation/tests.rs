@@ -238,3 +238,24 @@ fn a_schema_may_refer_to_others_of_its_registry() {
         assert!(compile_schema(&order, &[]).is_err());
     }
 }
+
+#[test]
+fn a_keyword_that_draft_4_ignores_gets_a_warning() {
+    for (schema, count) in [
+        (json!({"const": 1}), 1),
+        (
+            json!({"const": 1, "$schema": "http://json-schema.org/schema#"}),
+            1,
+        ),
+        (
+            json!({"const": 1, "$schema": "http://json-schema.org/draft-07/schema#"}),
+            0,
+        ),
+    ] {
+        let configuration = json!({"schema": schema.to_string()});
+        let report = crate::find(NAME)
+            .unwrap()
+            .check(&configuration, &crate::Placement::default());
+        assert_eq!(report.notices.len(), count, "{schema}");
+    }
+}

@@ -108,6 +108,19 @@ impl InlinePolicy for Validation {
         if violations.is_empty() {
             violations = exchange.with_overridden_method(check).unwrap_or_default();
         }
+        // Most endpoints do not split at `;`, and would get the rest of a value unchecked.
+        if violations.is_empty()
+            && exchange
+                .request
+                .query
+                .to_text()
+                .is_some_and(|text| text.contains(';'))
+        {
+            let query = exchange.request.query.clone();
+            exchange.request.query.reread_without_semicolons();
+            violations = check(exchange);
+            exchange.request.query = query;
+        }
         if violations.is_empty() {
             return Outcome::Continue;
         }

@@ -244,3 +244,15 @@ fn an_encoded_name_does_not_hide_an_optional_parameter() {
     exchange.request.query = tidegate_policy::Query::new(Some("%65=2"));
     assert!(!run(NAME, &rule, Phase::Request, &mut exchange).is_continue());
 }
+
+#[test]
+fn a_semicolon_hides_no_part_of_a_parameter() {
+    let configuration =
+        json!({"rules": [{"input": "{#request.params['e'][0]}", "constraint": {"type": "MAIL"}}]});
+    for (query, passes) in [("e=a@b.co;zz", false), ("e=a@b.co&f=a;b", true)] {
+        let mut exchange = exchange();
+        exchange.request.query = tidegate_policy::Query::new(Some(query));
+        let outcome = run(NAME, &configuration, Phase::Request, &mut exchange);
+        assert_eq!(outcome.is_continue(), passes, "{query}");
+    }
+}
