@@ -88,13 +88,13 @@ def generated(name: str, mode: str, random: Random) -> Iterator[Api]:
 def slashes() -> Iterator[Api]:
     # The selectors, the paths with the same result, and those for which Gravitee chooses the flow at that position.
     table = [
-        (["/users", "/users/"], ["/users/7"], {"/users": 1, "/users/": 1}),
+        (["/users", "/users/"], [], {"/users/7": 1, "/users": 1, "/users/": 1}),
         (["/users/", "/users"], ["/users/7", "/users", "/users/"], {}),
         (["/", "/v[0-9]"], ["", "/", "/a"], {"/v1": 0}),
         (["/v[0-9]", "/"], ["/v1"], {}),
         (["/", "/users"], ["/users", "/users/7"], {"/users-old": 0}),
         (["/users/", "/users/:id"], ["/users/", "/users/7"], {}),
-        (["/", "/:"], ["/a"], {}),
+        (["/", "/:"], [], {"/a": 1}),
         (["/", "users"], [], {"/users": 0}),
         (["/", "//users"], ["/users"], {}),
     ]
@@ -104,7 +104,8 @@ def slashes() -> Iterator[Api]:
         headers = {"X-Set": str(number)}
         cases += [Case(path, headers=headers) for path in same]
         for path, chosen in different.items():
-            ranking = Differs(RANKING, "endpoint.header.x-flows", f"<{chosen}>", f"<{1 - chosen}>")
+            row = "A selector has the segment `:`" if "/:" in selectors else RANKING
+            ranking = Differs(row, "endpoint.header.x-flows", f"<{chosen}>", f"<{1 - chosen}>")
             cases.append(Case(path, headers=headers, differs=[ranking]))
     yield from both_versions("best-slashes", flows, cases, "best-match")
 

@@ -25,7 +25,6 @@ pub enum MatchMode {
 #[derive(Debug)]
 pub struct PathPattern {
     segments: Box<[Segment]>,
-    ends_in_slash: bool,
     coverage: MatchMode,
     /// Present if a literal segment holds regular-expression syntax.
     regex: Option<Box<Pattern>>,
@@ -50,8 +49,8 @@ impl PathPattern {
             .split('/')
             .filter(|segment| !segment.is_empty())
             .map(|segment| match segment.strip_prefix(':') {
-                Some(name) => Segment::Parameter(name.into()),
-                None => Segment::Literal(segment.into()),
+                Some(name) if !name.is_empty() => Segment::Parameter(name.into()),
+                Some(_) | None => Segment::Literal(segment.into()),
             })
             .collect();
         let plain = segments.iter().all(|segment| match segment {
@@ -65,7 +64,6 @@ impl PathPattern {
         };
         Ok(Self {
             segments,
-            ends_in_slash: path.ends_with('/'),
             coverage,
             regex,
         })
@@ -134,12 +132,6 @@ impl PathPattern {
                 (Segment::Parameter(_), Some(_)) => SegmentScore::Parameter,
                 (Segment::Literal(_), Some(_)) => SegmentScore::Other,
             })
-    }
-
-    /// Whether the pattern ends in a slash, and the path continues after it.
-    pub(super) fn is_parent_of(&self, path_info: &str) -> bool {
-        let actual = path_info.split('/').filter(|segment| !segment.is_empty());
-        self.ends_in_slash && actual.count() > self.segments.len()
     }
 
     fn walk<'p>(

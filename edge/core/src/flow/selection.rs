@@ -39,21 +39,14 @@ impl FromIterator<usize> for Selection {
     }
 }
 
-/// Returns the position of the best-matching pattern. `/a/` fits `/a/b` better than `/a` does, and the first
-/// pattern wins a tie.
+/// Returns the position of the best-matching pattern; the first one wins a tie.
 pub(super) fn best<'p>(
     candidates: impl Iterator<Item = (usize, &'p PathPattern)>,
     path_info: &str,
 ) -> Option<usize> {
     let best = candidates.reduce(|best, next| {
         // `Iterator::cmp` orders a longer score after its own prefix, which is the tie rule.
-        let by_segments = next.1.score(path_info).cmp(best.1.score(path_info));
-        let by_slash = || {
-            next.1
-                .is_parent_of(path_info)
-                .cmp(&best.1.is_parent_of(path_info))
-        };
-        match by_segments.then_with(by_slash) {
+        match next.1.score(path_info).cmp(best.1.score(path_info)) {
             Ordering::Greater => next,
             Ordering::Less | Ordering::Equal => best,
         }

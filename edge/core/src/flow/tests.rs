@@ -28,12 +28,12 @@ fn the_best_match_grades_segments_from_the_left() {
     check(&["/a", "/a/:x", "/a/:x/c"], "/a/b/c", Some(2));
     check(&["/:x", "/:y"], "/a", Some(0));
     check(&["/[ab]", "/:x"], "/a", Some(1));
-    check(&["/[ab]", "/:"], "/a", Some(1));
+    check(&["/[ab]", "/:"], "/a", Some(0));
 }
 
 #[test]
-fn a_final_slash_decides_only_between_equal_paths_above_the_request() {
-    check(&["/users", "/users/"], "/users/7", Some(1));
+fn a_final_slash_does_not_take_requests_from_an_earlier_flow() {
+    check(&["/users", "/users/"], "/users/7", Some(0));
     check(&["/users/", "/users"], "/users/7", Some(0));
     check(&["/users", "/users/"], "/users", Some(0));
     check(&["/users", "/users/"], "/users/", Some(0));

@@ -23,7 +23,7 @@ pub(super) fn check(patterns: &[(String, &str)], report: &mut dyn FnMut(&str, &s
         } else if plain.is_some_and(|length| with_slash.contains(&own[..length])) {
             "best match prefers this regular expression to the shorter path that ends in a slash; Gravitee may choose the shorter path"
         } else if !pattern.ends_with('/') && with_slash.contains(&own) {
-            "another flow has this path with a final slash, and a request for the path itself gets the first of the two; Gravitee chooses the other flow"
+            "another flow has this path with a final slash, and only the first of the two runs; Gravitee chooses the one with the slash"
         } else {
             continue;
         };

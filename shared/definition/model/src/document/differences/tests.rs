@@ -111,6 +111,11 @@ fn one_value_of_an_option_gets_a_warning_and_another_does_not() {
             "specification",
             json!(["shift", r#"modify-define-beta "=avg""#]),
         ),
+        (
+            "resource-filtering",
+            "blacklist",
+            json!([[{"pattern": "/a/**"}], [{"pattern": "/a/*/**"}]]),
+        ),
         ("mock", "content", json!(["{}", "<a/>"])),
         (
             "policy-http-callout",
@@ -139,6 +144,7 @@ fn best_match_gets_a_warning_for_paths_that_rank_differently() {
         ("BEST_MATCH", ["/", "users"], 1),
         ("BEST_MATCH", ["/", "/users/[0-9]+"], 0),
         ("DEFAULT", ["/", "/v[0-9]"], 0),
+        ("DEFAULT", ["/", "/:"], 1),
     ] {
         let flows = paths.map(|path| json!({"selectors": [{"type": "HTTP", "path": path}]}));
         let api = json!({"listeners": [], "flowExecution": {"mode": mode}, "flows": flows});

@@ -43,6 +43,14 @@ impl Walk {
         for (path, flow) in enabled(owner, "flows", path) {
             for (path, selector) in enabled(flow, "selectors", &path) {
                 self.condition(selector, &path);
+                let mut segments = selector["path"].as_str().unwrap_or_default().split('/');
+                if segments.any(|segment| segment == ":") {
+                    self.add(
+                        &path,
+                        "path",
+                        "the segment ':' is plain text; in Gravitee it is a parameter",
+                    );
+                }
                 if let Some(pattern) = selector["path"].as_str().filter(|_| self.is_best_match) {
                     patterns.push((path, pattern));
                 }
