@@ -92,6 +92,10 @@ def options() -> Iterator[Entry]:
         [differing("/a%2Fb", 200, 403), differing("/a;v=1/b", 200, 403)],
     )
     yield {"blacklist": [rule("/a"), rule("/a", "GET")]}, [differing("/a", 405, 403)]
+    yield {"whitelist": [rule("/{tenant}/{id}")]}, [differing("/admin", 200, 403), Case("/a/7")]
+    yield {"blacklist": [rule("/{#request.method}")]}, [differing("/a", 403, 200)]
+    yield {"blacklist": [rule("/a/*/**")]}, [differing("/a/", 200, 403)]
+    yield {"whitelist": [rule("/a/*/")]}, [differing("/a/", 200, 403)]
     yield {"blacklist": [rule("/**/a/*")]}, [differing("/a/", 200, 403)]
     yield (
         {"blacklist": [rule("/a/{id:[^/]+}"), rule("/b ")]},

@@ -40,6 +40,7 @@ pub use support::url_component::encode_url_component;
 pub use tidegate_policy::resolved;
 pub use tidegate_policy::{ApiTypes, CallerUse, Placement};
 pub use validate::{
-    ExpandedCheck, SharedFlows, Verdict, check_expanded, expression_notices, expression_variables,
-    undeployable, undeployable_asset, validate_api, validate_asset,
+    ExpandedCheck, SharedFlows, Verdict, check_alone, check_expanded, expression_notices,
+    expression_variables, listener_paths, selector_with_listener_path, undeployable,
+    undeployable_asset, validate_api, validate_asset,
 };

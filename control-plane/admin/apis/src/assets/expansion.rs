@@ -1,6 +1,9 @@
 //! Deployed APIs, together with the shared steps that they run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use serde_json::Value;
 use tidegate_check::{SharedFlows, Verdict, check_expanded};
@@ -9,6 +12,7 @@ use tidegate_model::{
     Api, ApiObject, Asset, AssetKind, NoticeCode, Violation,
     asset::{ORGANIZATION_ID, SharedPolicyGroup},
 };
+use tidegate_policies::{listener_paths, selector_with_listener_path};
 use tidegate_state::{
     EnvironmentId, StateReader,
     derived::{DerivedIndex, InvertedIndex, Source},
@@ -60,7 +64,7 @@ impl DeployedApi {
     }
 }
 
-fn newest(
+pub(super) fn newest(
     state: &dyn StateReader,
     environment: &EnvironmentId,
     id: &str,
@@ -83,17 +87,21 @@ pub(super) fn without_known(mut blockers: Vec<Violation>, known: Vec<Violation>)
 
 /// What the findings about an API's shared steps depend on. One API stands for all that have its profile.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Profile {
+struct Profile {
     /// The IDs of its groups.
-    pub(super) groups: BTreeSet<String>,
-    /// A hash of its protocol, its resources' names, and the places of its groups.
+    groups: BTreeSet<String>,
+    /// A hash of its protocol, its resources' names and types, and the places of its groups.
     placement: [u8; 32],
 }
 
 impl Profile {
     fn of(api: &Api, object: ApiObject<Value>) -> Self {
         let listeners = Vec::from_iter(api.listeners.iter().map(|listener| listener.kind()));
-        let resources = Vec::from_iter(api.resources.iter().map(|one| (&one.name, one.enabled)));
+        let resources = Vec::from_iter(
+            api.resources
+                .iter()
+                .map(|one| (&one.name, &one.kind, one.enabled)),
+        );
         let mut hasher = blake3::Hasher::new();
         let mut add = |part: &dyn std::fmt::Debug| {
             hasher.update(format!("{part:?}").as_bytes());
@@ -125,7 +133,46 @@ impl Profile {
 
 /// The IDs of the deployed APIs, by their profile.
 #[derive(Clone, Default)]
-pub(super) struct Profiles(pub(super) InvertedIndex<Profile>);
+pub(super) struct Profiles {
+    ids: InvertedIndex<Profile>,
+    /// The listeners' paths of each API. As part of its profile, they would make every profile unique.
+    paths: BTreeMap<String, Vec<String>>,
+}
+
+impl Profiles {
+    /// Returns the IDs of the groups that some API runs.
+    pub(super) fn groups(&self) -> BTreeSet<&String> {
+        self.ids
+            .by_key()
+            .keys()
+            .flat_map(|profile| &profile.groups)
+            .collect()
+    }
+
+    /// Returns the APIs that run an asset, in sets that get the same findings.
+    pub(super) fn running(&self, asset: &Asset) -> Vec<Vec<&String>> {
+        let mut sets = BTreeMap::<_, Vec<_>>::new();
+        for (profile, ids) in self.ids.by_key() {
+            let flows = match asset {
+                Asset::Organization(organization) => organization.flows.as_slice(),
+                Asset::SharedPolicyGroup(group) if profile.groups.contains(&group.id) => &[],
+                _ => continue,
+            };
+            for (id, paths) in ids.iter().filter_map(|id| self.paths.get_key_value(id)) {
+                let selectors = Vec::from_iter(
+                    flows
+                        .iter()
+                        .filter_map(|flow| selector_with_listener_path(paths, flow)),
+                );
+                // Notices are limited, and those about selectors report an open path, so they come first.
+                sets.entry((Reverse(selectors), profile))
+                    .or_default()
+                    .push(id);
+            }
+        }
+        sets.into_values().collect()
+    }
+}
 
 impl DerivedIndex for Profiles {
     type Scope = EnvironmentId;
@@ -141,10 +188,13 @@ impl DerivedIndex for Profiles {
         environment: &EnvironmentId,
         id: &str,
     ) -> Result<(), AdminError> {
-        self.0.set(
-            id,
-            newest(state, environment, id)?.map(|(api, object)| Profile::of(&api, object)),
-        );
+        let newest = newest(state, environment, id)?;
+        match &newest {
+            Some((api, _)) => self.paths.insert(id.to_owned(), listener_paths(api)),
+            None => self.paths.remove(id),
+        };
+        self.ids
+            .set(id, newest.map(|(api, object)| Profile::of(&api, object)));
         Ok(())
     }
 }
@@ -157,7 +207,7 @@ pub fn apis_with_misplaced_steps(
     let organization =
         deployed_asset(state, environment, AssetKind::Organization, ORGANIZATION_ID)?;
     let (apis, mut names) = (ApiIndex::of(state, environment)?, Vec::new());
-    for (profile, ids) in Profiles::of(state, environment)?.0.by_key() {
+    for (profile, ids) in Profiles::of(state, environment)?.ids.by_key() {
         if (organization.is_some() || !profile.groups.is_empty())
             && let Some(id) = ids.first()
             && let Some(api) = DeployedApi::read(state, environment, id)?

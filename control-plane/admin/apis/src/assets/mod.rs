@@ -2,21 +2,27 @@
 
 mod apply;
 mod deploy;
+mod dictionary_index;
+mod dictionary_rule;
 mod expansion;
 mod expansion_rule;
 mod groups;
 mod kind;
 mod render;
+mod review;
 mod rights;
 mod service;
 mod stored;
 
 pub use self::{
     apply::group_of,
+    dictionary_index::missing_dictionaries,
+    dictionary_rule::DictionaryReads,
     expansion::apis_with_misplaced_steps,
     expansion_rule::ExpandedApis,
     groups::{Groups, NewGroup},
     kind::Assets,
+    review::steps_to_review,
     rights::AssetRules,
     service::AssetService,
 };

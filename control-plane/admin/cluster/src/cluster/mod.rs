@@ -9,6 +9,7 @@ mod doctor_indexes;
 mod doctor_isolation;
 mod doctor_messages;
 mod doctor_releases;
+mod doctor_review;
 mod doctor_secrets;
 mod doctor_shedding;
 mod doctor_steps;

@@ -1,7 +1,7 @@
 //! The steps of groups and of the organisation, checked in the APIs that run them.
 
 use serde_json::{Value, json};
-use tidegate_control_admin_apis::assets::apis_with_misplaced_steps;
+use tidegate_control_admin_apis::assets::{apis_with_misplaced_steps, steps_to_review};
 
 use super::{
     cluster::{ADMIN, Cluster, ENV, api, group, manifest, members, running, with},
@@ -123,4 +123,54 @@ fn an_administrator_is_blocked_only_by_an_api_of_the_groups_owner() {
         )
         .unwrap();
     assert_rejected(cluster.deploy(ADMIN, &[access_list()]), "run by the API");
+}
+
+#[test]
+fn the_organization_is_told_of_each_api_whose_path_a_selector_repeats() {
+    let mut cluster = Cluster::new();
+    cluster
+        .deploy("ada", &[api("a", "/a"), api("b", "/b"), api("c", "/c")])
+        .unwrap();
+    for name in ["a", "b", "c"] {
+        let step =
+            json!({"policy": "ip-filtering", "configuration": {"blacklistIps": ["192.0.2.1"]}});
+        let flow = json!({"selectors": [{"type": "http", "path": format!("/{name}/admin")}], "request": [step]});
+        let results = cluster
+            .deploy(
+                ADMIN,
+                &[manifest("Organization", "acme", json!({"flows": [flow]}))],
+            )
+            .unwrap();
+        let found = results[0]
+            .notices
+            .iter()
+            .filter(|it| it.code == "selector-path");
+        let subjects = Vec::from_iter(found.filter_map(|it| it.message.split(':').next()));
+        assert_eq!(subjects, [format!("in the API {name:?}")]);
+    }
+}
+
+#[test]
+fn a_whitelist_variable_is_reported_while_it_is_deployed() {
+    let mut cluster = Cluster::new();
+    let steps = json!([{"policy": "resource-filtering", "configuration": {"whitelist": [{"pattern": "/{id}"}]}}]);
+    let own = with(
+        api("own", "/own"),
+        "spec.flows",
+        json!([{"request": steps}]),
+    );
+    assert_eq!(codes(cluster.deploy("ada", &[own])), ["whitelist-variable"]);
+    let guard = with(group("g", "guard", ""), "spec.steps", steps);
+    cluster.deploy("ada", &[guard, shop()]).unwrap();
+    let found = steps_to_review(&cluster.state, ENV).unwrap();
+    assert_eq!(
+        found[0],
+        "own flows[0].request[0].configuration.whitelist[0].pattern"
+    );
+    assert!(found[1].contains(" steps[0]."), "{found:?}");
+
+    cluster
+        .deploy("ada", &[group("g", "guard", "a"), api("own", "/own")])
+        .unwrap();
+    assert!(steps_to_review(&cluster.state, ENV).unwrap().is_empty());
 }

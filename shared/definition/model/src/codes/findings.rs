@@ -85,8 +85,12 @@ codes! {
     "Findings about resources" {
         ApiOverloaded = "API_OVERLOADED": "An API has used up its share of an edge's resource."
             => "Limit the API's traffic, or give the edges more of that resource.",
+        DictionaryMissing = "DICTIONARY_MISSING": "A deployed expression reads a dictionary or an entry that its environment lacks."
+            => "Deploy the dictionary with that entry, or correct the expression.",
         StepMisplaced = "STEP_MISPLACED": "A step of a shared policy group or of the organisation cannot work in an API."
             => "Find the step with `tidegate diff` on the API's file.",
+        StepNeedsReview = "STEP_NEEDS_REVIEW": "A deployed step may admit requests that its author or an earlier release would deny."
+            => "Run `tidegate lint` on the step's file, and follow the warning.",
         RoutesOverlap = "ROUTES_OVERLAP": "An API takes requests from another API."
             => "Unless that is intended, change a host or a path.",
         NamesCollide = "NAMES_COLLIDE": "One name or ID identifies several resources."
@@ -99,6 +103,8 @@ codes! {
             => "Set `consumer.groupScope`.",
         SolaceVpnPort = "SOLACE_VPN_PORT": "An API names a Solace VPN, but may connect to the port of the default VPN."
             => "Put the VPN's AMQP port in the endpoint's `url`.",
+        CertificateRevoked = "CERTIFICATE_REVOKED": "Edges serve a revoked certificate, because its replacement is not issued yet."
+            => "Check its order with `tidegate certificate list`, or upload a new certificate.",
         CertificateWithoutEdge = "CERTIFICATE_WITHOUT_EDGE": "A certificate reaches no edge."
             => "Give it the sharding tags of its edges.",
         CertificateExpired = "CERTIFICATE_EXPIRED": "A certificate has expired."

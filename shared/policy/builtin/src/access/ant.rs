@@ -6,8 +6,8 @@ use tidegate_pattern::{MatchLimitError, Pattern, PatternError, SOURCE_BYTES_MAX}
 /// A compiled Ant pattern.
 #[derive(Debug)]
 pub(crate) struct AntPattern {
+    /// A final slash is an empty literal.
     segments: Box<[Segment]>,
-    ends_in_slash: bool,
 }
 
 #[derive(Debug)]
@@ -17,7 +17,10 @@ enum Segment {
     /// `*`
     One,
     Literal(Box<str>),
-    Regex(Pattern),
+    /// Text with `?` or `*`.
+    Wildcards(Pattern),
+    /// Text with a variable, which never matches an empty segment.
+    Variable(Pattern),
     Invalid(PatternError),
 }
 
@@ -33,10 +36,28 @@ impl AntPattern {
         let segments = tokens
             .split(|token| *token == "/")
             .filter(|tokens| !tokens.is_empty());
+        let mut segments = Vec::from_iter(segments.map(Segment::compile));
+        if (pattern.is_empty() || pattern.ends_with('/'))
+            && !matches!(segments.last(), Some(Segment::Many))
+        {
+            segments.push(Segment::Literal("".into()));
+        }
         Ok(Self {
-            segments: segments.map(Segment::compile).collect(),
-            ends_in_slash: pattern.is_empty() || pattern.ends_with('/'),
+            segments: segments.into(),
         })
+    }
+
+    /// Returns the number of literal segments at the start, if the pattern has a variable.
+    pub(crate) fn literals_before_variable(&self) -> Option<usize> {
+        let has_variable = self
+            .segments
+            .iter()
+            .any(|segment| matches!(segment, Segment::Variable(_)));
+        let literals = self
+            .segments
+            .iter()
+            .take_while(|segment| matches!(segment, Segment::Literal(_)));
+        has_variable.then(|| literals.count())
     }
 
     /// Returns the error of the first invalid regular expression.
@@ -51,62 +72,39 @@ impl AntPattern {
     pub(crate) fn may_be_slow(&self) -> bool {
         self.segments
             .iter()
-            .any(|segment| matches!(segment, Segment::Regex(regex) if !regex.is_linear()))
+            .any(|segment| matches!(segment, Segment::Variable(regex) if !regex.is_linear()))
     }
 
     /// Whether the pattern matches a path. `if_unknown` is the result of a regular expression that is invalid or exceeds
     /// its limits.
     pub(crate) fn matches(&self, path: &str, if_unknown: bool) -> bool {
-        let fits =
-            |segments: &[Segment]| match_segments(segments, path, if_unknown).unwrap_or(if_unknown);
-        let has_slash = path.ends_with('/');
-        match &*self.segments {
-            all @ [.., Segment::Many] => fits(all),
-            all if has_slash == self.ends_in_slash && fits(all) => true,
-            // `/a/*` matches `/a/`. So does `/a/*/`, in a pattern without `**`.
-            [parent @ .., Segment::One] if has_slash => {
-                let has_many = parent
-                    .iter()
-                    .any(|segment| matches!(segment, Segment::Many));
-                !(self.ends_in_slash && has_many) && fits(parent)
-            }
-            _ => false,
-        }
+        match_segments(&self.segments, path, if_unknown).unwrap_or(if_unknown)
     }
 }
 
 fn match_segments(
-    mut pattern: &[Segment],
+    pattern: &[Segment],
     path: &str,
     if_invalid: bool,
 ) -> Result<bool, MatchLimitError> {
-    let mut path = path.split('/').filter(|segment| !segment.is_empty());
-    // What follows the latest `**`, in the pattern and in the path. An earlier `**` never has to take more.
-    let mut retry = None;
-    loop {
-        match pattern {
-            [Segment::Many] => return Ok(true),
-            [Segment::Many, rest @ ..] => {
-                retry = Some((rest, path.clone()));
-                pattern = rest;
-                continue;
-            }
-            _ => {}
+    // For each length, whether that much of the pattern matches the path so far.
+    let mut reached = vec![false; pattern.len() + 1];
+    reached[0] = true;
+    let mut path = path.split('/').skip(1);
+    while reached.contains(&true) {
+        for (index, segment) in pattern.iter().enumerate() {
+            reached[index + 1] |= reached[index] && matches!(segment, Segment::Many);
         }
         let Some(actual) = path.next() else {
-            return Ok(pattern.is_empty());
+            return Ok(reached[pattern.len()]);
         };
-        if let [first, rest @ ..] = pattern
-            && first.matches(actual, if_invalid)?
-        {
-            pattern = rest;
-        } else if let Some((rest, remaining)) = &mut retry {
-            remaining.next();
-            (pattern, path) = (*rest, remaining.clone());
-        } else {
-            return Ok(false);
+        reached[pattern.len()] = false;
+        for (index, segment) in pattern.iter().enumerate().rev() {
+            reached[index + 1] |= reached[index] && segment.matches(actual, if_invalid)?;
+            reached[index] &= actual.is_empty() || matches!(segment, Segment::Many);
         }
     }
+    Ok(false)
 }
 
 impl Segment {
@@ -120,10 +118,7 @@ impl Segment {
         }
         let mut source = String::from("(?s)");
         for token in tokens {
-            let variable = token
-                .strip_prefix('{')
-                .and_then(|rest| rest.strip_suffix('}'));
-            match (*token, variable) {
+            match (*token, variable(token)) {
                 (_, Some(variable)) => {
                     let regex = variable.split_once(':').map_or(".*", |(_, regex)| regex);
                     source.extend(["(", regex, ")"]);
@@ -133,17 +128,38 @@ impl Segment {
                 (literal, None) => source.push_str(&regex::escape(literal)),
             }
         }
-        Pattern::compile_whole(&source).map_or_else(Self::Invalid, Self::Regex)
+        match Pattern::compile_whole(&source) {
+            Ok(regex) if variables(&text).next().is_some() => Self::Variable(regex),
+            Ok(regex) => Self::Wildcards(regex),
+            Err(error) => Self::Invalid(error),
+        }
     }
 
     fn matches(&self, actual: &str, if_invalid: bool) -> Result<bool, MatchLimitError> {
         match self {
             Self::Many | Self::One => Ok(true),
             Self::Literal(text) => Ok(**text == *actual),
-            Self::Regex(regex) => regex.is_match(actual),
+            Self::Variable(_) | Self::Invalid(_) if actual.is_empty() => Ok(false),
+            Self::Wildcards(regex) | Self::Variable(regex) => regex.is_match(actual),
             Self::Invalid(_) => Ok(if_invalid),
         }
     }
+}
+
+/// Returns what is inside the braces of each variable.
+pub(crate) fn variables(pattern: &str) -> impl Iterator<Item = &str> {
+    tokens(pattern).into_iter().filter_map(variable)
+}
+
+fn variable(token: &str) -> Option<&str> {
+    token.strip_prefix('{')?.strip_suffix('}')
+}
+
+/// Whether the text after a brace begins an expression.
+pub(crate) fn is_expression(inside: &str) -> bool {
+    ["#", "(", "T("]
+        .iter()
+        .any(|start| inside.trim_start().starts_with(start))
 }
 
 /// Splits a pattern into variables and single characters.
@@ -157,9 +173,13 @@ fn tokens(mut pattern: &str) -> Vec<&str> {
     tokens
 }
 
-/// Returns the length of the `{…}` at the start of `text`. Empty or unbalanced braces are plain text.
+/// Returns the length of the `{…}` at the start of `text`. Expressions, and empty or unbalanced braces, are plain text.
 fn variable_length(text: &str) -> Option<usize> {
-    let mut bytes = text.strip_prefix('{')?.bytes().enumerate();
+    let mut bytes = text
+        .strip_prefix('{')
+        .filter(|inside| !is_expression(inside))?
+        .bytes()
+        .enumerate();
     let mut depth = 0_usize;
     loop {
         match bytes.next()? {
@@ -203,7 +223,10 @@ mod tests {
             ("/**", "", true),
             ("/a/*", "/a/", true),
             ("/a/*", "/a/b/", false),
-            ("/a/*/b", "/a//b", false),
+            ("/a/*/b", "/a//b", true),
+            ("/a/*/**", "/a/", true),
+            ("/a/*/", "/a/", false),
+            ("/{#a}/**", "/a", false),
             ("/**/a/b/**/c", "/a/a/b/c/c", true),
             ("/**/a/b/**/c", "/a/a/b/c/d", false),
             ("/users/{id}/secrets", "/users/7/secrets", true),

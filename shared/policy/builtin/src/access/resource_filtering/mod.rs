@@ -1,5 +1,6 @@
 //! `resource-filtering`: allows or denies requests by path and method.
 
+mod check;
 mod config;
 mod path;
 mod policy;

@@ -11,6 +11,18 @@ pub(super) struct PathVariant<'p> {
     pub(super) relative: Cow<'p, str>,
 }
 
+impl PathVariant<'_> {
+    /// Returns the number of segments of the context path.
+    pub(super) fn context_length(&self) -> usize {
+        let length = |path: &str| {
+            path.split('/')
+                .filter(|segment| !segment.is_empty())
+                .count()
+        };
+        length(&self.full).saturating_sub(length(&self.relative))
+    }
+}
+
 /// Returns the path as received and as an endpoint may interpret it: decoded, without dot segments,
 /// and without segment parameters (RFC 3986 §3.3), which many servers strip first.
 ///

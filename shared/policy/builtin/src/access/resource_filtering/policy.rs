@@ -2,13 +2,13 @@
 
 use http::{Method, StatusCode};
 use tidegate_expression::{EvalCost, Requirements, Text, Value};
-use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, StepReport,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::{
+    check::{check_patterns, denies_by_variable},
     config::{ResourceConfig, ResourceFilteringConfig},
     path::{PathVariant, path_variants},
 };
@@ -27,7 +27,10 @@ impl PolicyKind for ResourceFiltering {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_patterns)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Placement(check_patterns),
+        Check::NewSetting(denies_by_variable),
+    ];
     type Config = ResourceFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -45,25 +48,6 @@ impl PolicyKind for ResourceFiltering {
             needs.cost = EvalCost::Superlinear;
         }
         Ok(Compiled::inline(policy, needs))
-    }
-}
-
-fn check_patterns(config: &ResourceFilteringConfig, _: &Placement<'_>, report: &mut StepReport) {
-    for (list, rules, effect) in [
-        ("whitelist", &config.whitelist, "nothing"),
-        ("blacklist", &config.blacklist, "any segment"),
-    ] {
-        for (index, rule) in rules.iter().enumerate() {
-            if let Ok(pattern) = AntPattern::path(&rule.pattern)
-                && let Some(error) = pattern.error()
-            {
-                let path = format!("configuration.{list}[{index}].pattern");
-                let message = format!("a variable matches {effect}: {error}");
-                report
-                    .notices
-                    .push(Notice::new(NoticeCode::InvalidPattern, path, message));
-            }
-        }
     }
 }
 
@@ -124,9 +108,17 @@ fn method(name: &str) -> Option<MethodMatcher> {
 }
 
 impl Rule {
-    fn matches_path(&self, variant: &PathVariant<'_>, if_unknown: bool) -> bool {
-        self.pattern.matches(&variant.relative, if_unknown)
-            || (self.is_absolute && self.pattern.matches(&variant.full, if_unknown))
+    fn matches_path(&self, variant: &PathVariant<'_>, denies: bool) -> bool {
+        // Otherwise `/{tenant}/{id}` would admit `/admin`, with the context path as its tenant.
+        let names_context = || {
+            self.pattern
+                .literals_before_variable()
+                .is_none_or(|literals| literals >= variant.context_length())
+        };
+        self.pattern.matches(&variant.relative, denies)
+            || (self.is_absolute
+                && (denies || names_context())
+                && self.pattern.matches(&variant.full, denies))
     }
 
     fn matches_method(&self, method: &Method) -> bool {

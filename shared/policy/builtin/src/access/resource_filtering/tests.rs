@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use http::Method;
 use serde_json::{Value, json};
+use tidegate_model::NoticeCode;
 use tidegate_policy::{Phase, RequestPath};
 
 use crate::testing::{compile_error, example, exchange, failure, run};
@@ -141,10 +142,49 @@ fn a_variable_matches_a_segment_and_an_invalid_one_admits_nothing() {
             expected,
             "{configuration}"
         );
+    }
+}
+
+#[test]
+fn a_whitelist_with_a_variable_matches_the_context_path_only_by_name() {
+    for (list, pattern, target, expected) in [
+        ("whitelist", "/{tenant}/{id}", "/shop/admin", 403),
+        ("whitelist", "/*/{id}", "/shop/admin", 403),
+        ("whitelist", "/{tenant}/{id}", "/shop/acme/7", 200),
+        ("whitelist", "/shop/{:.+}", "/shop/7", 200),
+        ("blacklist", "/{api}/admin", "/shop/admin", 403),
+    ] {
+        let configuration = json!({list: [{"pattern": pattern}]});
+        assert_eq!(
+            status(&configuration, "GET", target),
+            expected,
+            "{pattern} {target}"
+        );
+    }
+}
+
+#[test]
+fn a_misleading_pattern_gets_a_warning() {
+    let invalid = Some(NoticeCode::InvalidPattern);
+    for (list, pattern, expected) in [
+        ("blacklist", "/c/:id", invalid),
+        ("blacklist", "/c/{*rest}", invalid),
+        ("blacklist", "/c/{p:.*}", invalid),
+        ("blacklist", "/c/{id:[}", invalid),
+        ("whitelist", "/{#api.properties['a']}/**", invalid),
+        ("whitelist", "/c/{id}", Some(NoticeCode::WhitelistVariable)),
+        ("whitelist", "/c/{:.+}", None),
+        ("blacklist", "/c/{id}:cancel", None),
+    ] {
+        let configuration = json!({list: [{"pattern": pattern}]});
         let report = crate::find(NAME)
             .unwrap()
             .check(&configuration, &crate::Placement::default());
-        assert_eq!(report.notices.len(), pattern.matches('[').count());
+        assert_eq!(
+            report.notices.first().map(|notice| notice.code),
+            expected,
+            "{pattern}"
+        );
     }
 }
 
@@ -164,5 +204,16 @@ fn an_overridden_method_must_pass_too_unless_it_carries_soap() {
         let configuration = json!({list: [{"pattern": "/**", "methods": methods}]});
         let outcome = run(NAME, &configuration, Phase::Request, &mut exchange);
         assert_eq!(outcome.is_continue(), passes, "{policy} {configuration}");
+    }
+}
+
+#[test]
+fn a_variable_in_the_blacklist_is_a_new_setting() {
+    for (pattern, is_new) in [("/{id}", true), ("/*", false)] {
+        let configuration = json!({"blacklist": [{"pattern": pattern}]});
+        assert_eq!(
+            crate::find(NAME).unwrap().has_new_setting(&configuration),
+            is_new
+        );
     }
 }
