@@ -14,6 +14,7 @@ use tidegate_model::{
     Asset, AssetKind, DictionaryObject, ErrorCode, OrganizationObject, SharedPolicyGroupObject,
     Violation,
     asset::{Dictionary, DictionarySource, DynamicValueSource},
+    edge_requirement,
 };
 use tidegate_proto::admin::v1::{DeployAssetRequest, RolloutStrategy};
 use tidegate_state::{
@@ -22,7 +23,7 @@ use tidegate_state::{
 
 use super::{
     Assets,
-    stored::{document_of, live_object, object, parse_definition},
+    stored::{document_of, newest_object, object, parse_definition},
 };
 use crate::deployments;
 
@@ -130,13 +131,8 @@ pub(super) fn is_live(
         return Ok(false);
     }
     let kind = asset.kind();
-    // During a rollout, the new version counts.
-    let candidate = RolloutSubject::new(stored_kind(kind), &record.id).candidate_kind();
-    let live = match query::live(state, environment, &candidate, &record.id)? {
-        Some(candidate) => Some(object(state, &candidate.value.object_hash)?),
-        None => live_object(state, environment, kind, &record.id)?,
-    };
-    let Some(live) = live else {
+    let subject = RolloutSubject::new(stored_kind(kind), &record.id);
+    let Some(live) = newest_object(state, environment, &subject)? else {
         return Ok(false);
     };
     if let Asset::Dictionary(dictionary) = asset {
@@ -153,7 +149,7 @@ pub(super) fn is_live(
             }
         });
     }
-    Ok(live.get("definition") == Some(&deployed_part(document)))
+    Ok(*edge_requirement::definition(&live) == deployed_part(document))
 }
 
 /// Returns the most recently deployed draft.

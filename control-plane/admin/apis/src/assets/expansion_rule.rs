@@ -2,20 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::Value;
 use tidegate_check::{SharedFlows, Verdict, check_expanded};
 use tidegate_control_access::{Membership, Target};
 use tidegate_control_admin_core::{AdminError, WriteRule, write_rules::PendingWrite};
 use tidegate_model::{
     Api, Asset, AssetKind, Kind, Notice, NoticeCode, Violation,
     access::{Action, Permission},
+    edge_requirement,
 };
 use tidegate_state::{AssetKind as StoredKind, EnvironmentId, Op, derived::DerivedIndex as _};
 
 use super::{
     deploy::undeployable,
     expansion::{DeployedApi, Profiles, without_known},
-    stored::parse_definition,
+    stored::{parse, parse_definition},
 };
 
 /// Rejects a group whose steps cannot work in an API of the caller's team. Another team's API only causes a warning, so
@@ -52,7 +52,7 @@ impl WriteRule for ExpandedApis {
                 if is_draft {
                     &document
                 } else {
-                    &document["definition"]
+                    edge_requirement::definition(&document)
                 },
             )?;
             let mut impact = Impact {
@@ -97,11 +97,8 @@ impl Impact<'_, '_> {
                 _ => None,
             }));
         let state = self.write.state;
-        for (profile, ids) in Profiles::of(state, self.environment)?.0.by_key() {
-            if asset.kind() != AssetKind::Organization && !profile.groups.contains(self.id) {
-                continue;
-            }
-            let ids = Vec::from_iter(ids.iter().filter(|id| !replaced.contains(id.as_str())));
+        for mut ids in Profiles::of(state, self.environment)?.running(asset) {
+            ids.retain(|id| !replaced.contains(id.as_str()));
             let Some(first) = ids.first() else { continue };
             let own = ids.iter().find(|id| self.is_own(id).unwrap_or(false));
             if let Some(deployed) =
@@ -210,10 +207,4 @@ impl Impact<'_, '_> {
         };
         Ok(self.write.principal.may(&target, permission, action)?)
     }
-}
-
-fn parse(document: &[u8]) -> Result<Value, AdminError> {
-    serde_json::from_slice(document).map_err(|error| {
-        AdminError::Internal(format!("a prepared document does not parse: {error}"))
-    })
 }

@@ -2,8 +2,10 @@
 
 use serde_json::Value;
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::{Asset as AssetDefinition, AssetKind, asset::SharedPolicyGroup};
-use tidegate_state::{AssetRecord, EnvironmentId, StateReader, query};
+use tidegate_model::{
+    Asset as AssetDefinition, AssetKind, asset::SharedPolicyGroup, edge_requirement,
+};
+use tidegate_state::{AssetRecord, EnvironmentId, RolloutSubject, StateReader, query};
 
 /// Parses the draft document of an asset.
 pub(super) fn document_of(record: &AssetRecord) -> Result<Value, AdminError> {
@@ -19,7 +21,7 @@ pub(super) fn deployed_asset(
     id: &str,
 ) -> Result<Option<AssetDefinition>, AdminError> {
     live_object(state, environment, kind, id)?
-        .map(|object| parse_definition(kind, &object["definition"]))
+        .map(|object| parse_definition(kind, edge_requirement::definition(&object)))
         .transpose()
 }
 
@@ -49,6 +51,19 @@ pub(super) fn live_object(
     }
 }
 
+/// Returns the deployed object of an asset or an API. During a rollout, the new version counts.
+pub(super) fn newest_object(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    subject: &RolloutSubject,
+) -> Result<Option<Value>, AdminError> {
+    let live = |kind: &str| query::live(state, environment, kind, &subject.id);
+    let newest = live(&subject.candidate_kind())?.or(live(subject.kind())?);
+    newest
+        .map(|live| object(state, &live.value.object_hash))
+        .transpose()
+}
+
 /// Reads a published object by hash.
 pub(super) fn object(state: &dyn StateReader, hash: &[u8]) -> Result<Value, AdminError> {
     let bytes = query::object(state, &query::hash_of(hash)?)?
@@ -65,5 +80,12 @@ pub(super) fn parse_definition(
 ) -> Result<AssetDefinition, AdminError> {
     AssetDefinition::from_canonical(kind, definition).map_err(|found| {
         AdminError::Internal(format!("a stored {kind} has {} violations", found.len()))
+    })
+}
+
+/// Parses a document or an object of an operation.
+pub(super) fn parse(document: &[u8]) -> Result<Value, AdminError> {
+    serde_json::from_slice(document).map_err(|error| {
+        AdminError::Internal(format!("a prepared document does not parse: {error}"))
     })
 }
