@@ -91,6 +91,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     boot.alarms.iter().for_each(|alarm| state.raise(alarm));
     let node = node_info(config, &edge_id)?;
     let activation = activation(&node, &member, &boot, &planes, secrets, exporter);
+    activation.record_chains_in(config.data_dir.join("chains"));
     activation.set_excluded(member.stored.is_excluded, &state);
     // Before the first compilation, so that no later change is missed.
     let secret_changes = secrets.store.changes();
@@ -510,6 +511,7 @@ fn session(
         addresses: endpoints.by_name(),
         trusts_all_clients: config.forwarding.trusted.is_none(),
         lacks_geoip_database: config.geoip_database.is_none(),
+        servers: config.listen.servers(),
     };
     let boot = edge::StartupState {
         info,

@@ -29,6 +29,7 @@ fn hello(edge_id: &str) -> ValidHello {
         supports_queries: true,
         trusts_all_clients: false,
         lacks_geoip_database: false,
+        servers: Vec::new(),
         follows_asset_waves: true,
         follows_waves: true,
     }

@@ -29,6 +29,19 @@ pub(crate) struct Listen {
     pub(crate) relay: Option<SocketAddr>,
 }
 
+impl Listen {
+    /// Returns the servers as `TYPE/ID`, with the type of the listeners that they serve.
+    pub(crate) fn servers(&self) -> Vec<String> {
+        let http = [&self.http].into_iter().chain(&self.https);
+        let http = http.map(|server| format!("http/{}", server.id));
+        let tcp = self.tcp.iter().map(|server| format!("tcp/{}", server.id));
+        let kafka = format!("kafka/{}", self.kafka.advertised.id);
+        http.chain(tcp)
+            .chain(self.kafka.is_enabled().then_some(kafka))
+            .collect()
+    }
+}
+
 /// A listener for clients.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Server {

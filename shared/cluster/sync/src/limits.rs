@@ -34,6 +34,8 @@ pub const TEXT_CHARS_MAX: usize = 512;
 pub const EDGE_ID_CHARS_MAX: usize = 128;
 /// Entries of a map a peer sends (addresses, alarms).
 pub const MAP_ENTRIES_MAX: usize = 32;
+/// Servers of one edge.
+pub const SERVERS_MAX: usize = 64;
 /// Sharding tags one edge may name.
 pub const TAGS_MAX: usize = 64;
 /// Keysets in one chain.

@@ -5,6 +5,7 @@ mod history;
 mod object;
 mod render;
 mod secret_rejections;
+mod servers;
 mod strategy;
 mod subject;
 mod withdrawn;
@@ -14,6 +15,7 @@ pub use self::{
     history::historic_document,
     render::deployment,
     secret_rejections::refresh_secret_rejections,
+    servers::ListenerServers,
     strategy::{StrategyChoice, stage},
     subject::Named,
     withdrawn::require_not_withdrawn,

@@ -32,6 +32,8 @@ pub struct EdgeInfo {
     pub trusts_all_clients: bool,
     /// Whether the edge has no `--geoip-database`.
     pub lacks_geoip_database: bool,
+    /// The edge's servers, as `TYPE/ID`.
+    pub servers: Vec<String>,
 }
 
 /// An edge's state at startup.

@@ -40,6 +40,7 @@ pub(super) fn hello(info: &EdgeInfo, held: Option<&VerifiedView>, keyset_version
         answers: true,
         trusts_all_clients: info.trusts_all_clients,
         lacks_geoip_database: info.lacks_geoip_database,
+        servers: info.servers.clone(),
         follows_waves: true,
         follows_asset_waves: true,
     }

@@ -43,6 +43,8 @@ pub struct ValidHello {
     pub trusts_all_clients: bool,
     /// Whether the edge has no `--geoip-database`.
     pub lacks_geoip_database: bool,
+    /// The edge's servers, as `TYPE/ID`.
+    pub servers: Vec<String>,
     /// Whether the edge follows the waves of rollouts.
     pub follows_waves: bool,
     /// Whether it follows those of assets too.
@@ -158,12 +160,11 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
         empty if empty.is_empty() => DEFAULT_ENVIRONMENT.to_owned(),
         named => named,
     };
-    let mut addresses: Vec<_> = hello
-        .addresses
-        .iter()
-        .map(|(name, address)| (shorten(name), shorten(address)))
-        .collect();
+    let shortened = |(name, address): (&String, &String)| (shorten(name), shorten(address));
+    let mut addresses = Vec::from_iter(hello.addresses.iter().map(shortened));
     addresses.sort();
+    let servers = hello.servers.iter().take(crate::limits::SERVERS_MAX);
+    let servers = servers.map(|server| shorten(server)).collect();
     Ok(ValidHello {
         edge_id: hello.edge_id,
         boot_id: hello.boot_id,
@@ -178,6 +179,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
         supports_queries: hello.answers,
         trusts_all_clients: hello.trusts_all_clients,
         lacks_geoip_database: hello.lacks_geoip_database,
+        servers,
         follows_waves: hello.follows_waves,
         follows_asset_waves: hello.follows_asset_waves,
     })

@@ -47,6 +47,7 @@ pub struct SessionParams {
 
 /// An event for the session.
 #[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "an input is handled at once")]
 pub enum Input {
     /// A message of the edge.
     Edge(EdgeMessage),

@@ -1,0 +1,75 @@
+//! Warns of a listener that names a server which no edge has.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use serde_json::Value;
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, entitlement::Entitlement};
+use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::{Kind, Notice, NoticeCode};
+use tidegate_state::{LiveRecord, Op, op::Deploy};
+
+/// The write rule that compares a deployment's `servers` with those of the connected edges that receive it.
+pub struct ListenerServers(pub Option<Arc<EdgeDirectory>>);
+
+impl ListenerServers {
+    /// Returns the IDs for a type of listener; `None` without edges, or if one is too old to report its servers.
+    fn ids(&self, op: &Deploy, kind: &str) -> Option<BTreeSet<String>> {
+        let live = LiveRecord {
+            tags: op.tags.clone(),
+            plan_tags: op.plan_tags.clone(),
+            ..LiveRecord::default()
+        };
+        let entitlement = Entitlement::new(&op.environment, live);
+        let edges = self.0.as_ref()?.filter_map_known(|edge| {
+            (edge.connected && entitlement.includes(edge)).then(|| edge.servers.clone())
+        });
+        let ids = edges
+            .iter()
+            .flatten()
+            .filter_map(|server| server.strip_prefix(kind)?.strip_prefix('/'));
+        (!edges.is_empty() && !edges.iter().any(Vec::is_empty))
+            .then(|| ids.map(str::to_owned).collect())
+    }
+
+    fn unknown(&self, op: &Deploy, listener: &Value) -> Option<String> {
+        let named = listener["servers"]
+            .as_array()
+            .filter(|ids| !ids.is_empty())?;
+        let kind = listener["type"].as_str()?.to_ascii_lowercase();
+        let known = self.ids(op, &kind).filter(|_| kind != "subscription")?;
+        let unknown = named
+            .iter()
+            .filter_map(Value::as_str)
+            .find(|id| !known.contains(*id))?;
+        let known = Vec::from_iter(known.iter().take(10));
+        Some(format!(
+            "no edge of this API has the {kind} server {unknown:?}; they have {known:?}"
+        ))
+    }
+}
+
+impl WriteRule for ListenerServers {
+    fn runs_in_dry_run(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        for op in &write.prepared.ops {
+            let Op::Deploy(op) = op else { continue };
+            let object: Value = serde_json::from_slice(&op.object)
+                .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
+            let listeners = object["definition"]["listeners"].as_array();
+            for (index, listener) in listeners.into_iter().flatten().enumerate() {
+                if let Some(message) = self.unknown(op, listener) {
+                    let path = format!("listeners[{index}].servers");
+                    write.notices.add(
+                        Kind::Api,
+                        &op.api_id,
+                        Notice::new(NoticeCode::UnknownServer, path, message),
+                    );
+                }
+            }
+        }
+        Ok(())
+    }
+}
