@@ -216,3 +216,50 @@ fn lint_reports_what_a_node_or_an_edge_would_reject() -> anyhow::Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn a_deployment_warns_of_a_server_that_no_edge_has() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--edges", "1", "--no-sample"])?;
+    system.deploy("a.yaml", &api("Shop", "/shop", ""))?;
+    for (server, is_unknown) in [("http", false), ("htp", true), ("technical", true)] {
+        let content = api("Shop", "/shop", "").replace(
+            "      paths:",
+            &format!("      servers: [{server}]\n      paths:"),
+        );
+        let file = system.write("a.yaml", &content)?;
+        let text = system.run(&["apply", "--deploy", "-f", &file])?.stderr;
+        assert_eq!(
+            text.contains("[unknown-server]"),
+            is_unknown,
+            "{content}{text}"
+        );
+    }
+    Ok(())
+}
+
+#[test]
+fn every_command_that_leaves_an_api_without_its_dictionary_warns() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--edges", "0", "--no-sample"])?;
+    let dictionary = "{apiVersion: tidegate/v1, kind: Dictionary, metadata: {name: d}, spec: {properties: {k: v}}}";
+    let flows =
+        "  flows: [{selectors: [{type: condition, condition: \"{#dictionaries.d.k == 'v'}\"}]}]\n";
+    let file = system.write(
+        "a.yaml",
+        &[&api("Shop", "/shop", flows), dictionary].join("\n---\n"),
+    )?;
+    system.ok(&["apply", "--deploy", "-f", &file])?;
+    system.ok(&["environment", "create", "prod"])?;
+    for (command, expected) in [
+        ("promote Shop --to prod", "\"d\" is not deployed in prod"),
+        ("deploy Shop --env prod", "\"d\" is not deployed in prod"),
+        ("cluster doctor", "\"d\" for the API \"Shop\" in prod"),
+        ("undeploy d --kind dictionary", "\"Shop\" still reads"),
+        ("deploy d --kind dictionary", ""),
+        ("delete dictionary d --yes", "\"Shop\" still reads"),
+    ] {
+        let output = system.run(&Vec::from_iter(command.split(' ')))?;
+        let text = output.stdout + &output.stderr;
+        assert!(text.contains(expected), "{command}: {text}");
+    }
+    Ok(())
+}

@@ -4,7 +4,7 @@ use serde_json::Value;
 use tidegate_model::{AssetKind as ModelKind, DocumentFormat, ExportInfo, export_asset};
 use tidegate_proto::admin::v1::{
     Asset, AssetKind, DeleteAssetRequest, DeployApiRequest, DeployAssetRequest, Deployment,
-    ExportAssetRequest, GetAssetRequest, ListAssetDeploymentsRequest, ListAssetsRequest,
+    ExportAssetRequest, GetAssetRequest, ListAssetDeploymentsRequest, ListAssetsRequest, Notice,
     UndeployAssetRequest, asset_service_client::AssetServiceClient,
 };
 
@@ -97,7 +97,8 @@ impl KindClient for Assets {
             asset: name.clone(),
             idempotency_key: idempotency_key(),
         };
-        client(global).await?.delete_asset(request).await?;
+        let deleted = client(global).await?.delete_asset(request).await?;
+        warn(&deleted.get_ref().notices);
         output::done(global.output, kind, &name, "deleted")
     }
 
@@ -129,6 +130,12 @@ impl KindClient for Assets {
             manifests.push((asset.name, text.unwrap_or_default()));
         }
         Ok(manifests)
+    }
+}
+
+pub(super) fn warn(notices: &[Notice]) {
+    for notice in notices {
+        output::note(&render::notices::text("warning: ", notice));
     }
 }
 
@@ -197,6 +204,7 @@ pub(super) async fn undeploy(global: &Global, what: ResourceRef) -> Result<(), F
     };
     let asset = client(global).await?.undeploy_asset(request).await?;
     let asset = asset.into_inner();
+    warn(&asset.notices);
     let sentence = format!("{} undeployed", asset.name);
     output::outcome(global.output, &sentence, &render::asset(&asset))
 }

@@ -109,7 +109,7 @@ async fn report_and_wait(
         return print_deployment(global, target_kind, name, deployment);
     }
     // Before waiting, which may fail.
-    warn(deployment);
+    assets::warn(&deployment.notices);
     let target = Target::new(target_kind, name, deployment);
     let ending = wait_for_rollout(global, target, deployment).await?;
     let mut ended = Deployment {
@@ -138,7 +138,7 @@ pub(super) fn print_deployment(
     name: &str,
     deployment: &Deployment,
 ) -> Result<(), Failure> {
-    warn(deployment);
+    assets::warn(&deployment.notices);
     output::outcome(
         global.output,
         &sentence(name, deployment),
@@ -164,12 +164,6 @@ fn sentence(name: &str, deployment: &Deployment) -> String {
         sentence.push_str(&format!(", as it was in number {}", deployment.rollback_of));
     }
     sentence
-}
-
-fn warn(deployment: &Deployment) {
-    for notice in &deployment.notices {
-        output::note(&render::notices::text("warning: ", notice));
-    }
 }
 
 pub(super) async fn history(global: &Global, target: ResourceRef) -> Result<(), Failure> {

@@ -64,6 +64,11 @@ impl Committed {
 pub struct Notices(Vec<(&'static str, String, Notice)>);
 
 impl Notices {
+    /// Returns those about all objects.
+    pub fn all(&self) -> impl Iterator<Item = &Notice> {
+        self.0.iter().map(|(_, _, notice)| notice)
+    }
+
     /// Returns those about one object.
     pub fn about<'a>(&'a self, kind: &'a str, id: &'a str) -> impl Iterator<Item = &'a Notice> {
         let own = self

@@ -2,8 +2,8 @@
 
 use tidegate_control_admin_apis::{
     apis::{messaging::ConsumerGroupScope, routing_level::RoutingLevel},
-    assets::ExpandedApis,
-    deployments::EdgeRequirements,
+    assets::{DictionaryReads, ExpandedApis},
+    deployments::{EdgeRequirements, ListenerServers},
     isolation::{Owners, TeamIsolation, UsedIds},
     rollouts::{RolloutEnds, RolloutNotices},
 };
@@ -33,6 +33,7 @@ pub(super) fn write_rules(
     audit: AuditSettings,
     edges: EdgeRequirements,
 ) -> WriteRules {
+    let servers = ListenerServers(edges.0.clone());
     let rules: Vec<Box<dyn WriteRule>> = vec![
         // What the caller asks for.
         Box::new(Authorization),
@@ -54,6 +55,8 @@ pub(super) fn write_rules(
         Box::new(MinimumScore(scorer.clone())),
         Box::new(RolloutNotices),
         Box::new(TagCoverage),
+        Box::new(servers),
+        Box::new(DictionaryReads),
         // The records of all of it.
         Box::new(UsedIds),
         Box::new(AuditRecords(audit)),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
-use crate::{ResourceKind, Table, index_cache::journal::TABLES, key, query::CANDIDATE_KIND};
+use crate::{AssetKind, ResourceKind, RolloutSubject, Table, index_cache::journal::TABLES, key};
 
 /// A range of stored keys that an index is derived from. What follows the prefix in a key is the ID of an entry.
 #[derive(Clone, Debug)]
@@ -33,7 +33,13 @@ impl Source {
 
     /// The live objects of APIs, and those that are being rolled out.
     pub fn deployed_apis(environment: &str) -> [Self; 2] {
-        ["api", CANDIDATE_KIND].map(|kind| Self {
+        Self::deployed(AssetKind::Unspecified, environment)
+    }
+
+    /// Like [`Self::deployed_apis`], for a kind of asset.
+    pub fn deployed(kind: AssetKind, environment: &str) -> [Self; 2] {
+        let subject = RolloutSubject::new(kind, "");
+        [subject.kind(), &subject.candidate_kind()].map(|kind| Self {
             table: Table::Live,
             prefix: key::live(environment, kind, ""),
         })

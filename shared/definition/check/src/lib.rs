@@ -12,6 +12,7 @@ mod ai;
 mod api;
 mod asset;
 mod deploy_scope;
+mod dictionary_reads;
 mod dynamic_values;
 mod expressions;
 #[cfg(test)]
@@ -33,6 +34,7 @@ mod unsupported_tests;
 
 pub use api::{Checked, check};
 pub use asset::{check_asset, undeployable_asset};
+pub use dictionary_reads::{DictionaryRead, dictionary_reads};
 pub use dynamic_values::dictionary_violation;
 pub use json_schema::json_schema;
 pub use stores::client_certificate_violation;

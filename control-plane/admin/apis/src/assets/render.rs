@@ -69,6 +69,7 @@ pub(super) fn summary(
         document: bytes::Bytes::new(),
         document_text: String::new(),
         used_by: Vec::new(),
+        notices: Vec::new(),
         feed: feed.map(|feed| Feed {
             entries: Default::default(),
             ..feed

@@ -158,7 +158,8 @@ impl asset_service_server::AssetService for AssetService {
         )?;
         let committed = calls::delete(&self.store, &call, asset_ref.clone()).await?;
         self.wait_for_edges(&asset_ref, &committed).await;
-        Ok(Response::new(DeleteAssetResponse {}))
+        let notices = committed.notices.all().map(notice).collect();
+        Ok(Response::new(DeleteAssetResponse { notices }))
     }
 
     async fn export_asset(
@@ -215,7 +216,8 @@ impl asset_service_server::AssetService for AssetService {
         let work =
             move |state: &dyn StateReader| render::asset(state, &caller.principal(state)?, &target);
         let asset = self.store.read_after(&call, &committed, work).await?;
-        Ok(Response::new(asset))
+        let notices = committed.notices.all().map(notice).collect();
+        Ok(Response::new(Asset { notices, ..asset }))
     }
 
     async fn list_asset_deployments(

@@ -2,8 +2,10 @@
 
 mod certificates;
 mod cluster;
+mod dictionaries;
 mod indexes;
 mod notifier_limits;
+mod older_edges;
 mod property;
 mod rules;
 mod shared_steps;

@@ -1,0 +1,167 @@
+//! The deployed dictionaries of an environment, and the deployed definitions that read them.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use serde_json::Value;
+use tidegate_check::{DictionaryRead, dictionary_reads};
+use tidegate_control_admin_core::AdminError;
+use tidegate_state::{
+    AssetKind, Collection as _, EnvironmentId, RolloutSubject, StateReader,
+    derived::{DerivedIndex, InvertedIndex, Source},
+    query,
+};
+
+use super::stored::newest_object;
+
+/// The names by which expressions read one dictionary.
+pub(super) struct Names {
+    pub(super) key: String,
+    /// `None` until the entries of a dynamic dictionary are fetched.
+    pub(super) entries: Option<BTreeSet<String>>,
+}
+
+impl Names {
+    pub(super) fn of_object(object: &Value, is_dynamic: bool) -> Self {
+        let entries = object["entries"]
+            .as_object()
+            .filter(|entries| !(is_dynamic && entries.is_empty()));
+        Self {
+            key: object["key"].as_str().unwrap_or_default().to_owned(),
+            entries: entries.map(|entries| entries.keys().cloned().collect()),
+        }
+    }
+}
+
+/// The dictionaries by their IDs.
+#[derive(Clone, Default)]
+pub(super) struct Dictionaries(pub(super) BTreeMap<String, Arc<Names>>);
+
+impl Dictionaries {
+    pub(super) fn set(&mut self, id: &str, names: Option<Names>) {
+        self.0.remove(id);
+        self.0
+            .extend(names.map(|names| (id.to_owned(), Arc::new(names))));
+    }
+
+    /// The entries of a missing dictionary do not count, because the dictionary does, unless the reader tests for it.
+    pub(super) fn lack(&self, read: &DictionaryRead) -> bool {
+        let found = self.0.values().find(|names| names.key == read.dictionary);
+        match &read.entry {
+            None => found.is_none(),
+            Some(entry) => found
+                .and_then(|names| names.entries.as_ref())
+                .is_some_and(|entries| !entries.contains(entry)),
+        }
+    }
+}
+
+impl DerivedIndex for Dictionaries {
+    type Scope = EnvironmentId;
+    type Error = AdminError;
+
+    fn sources(environment: &EnvironmentId) -> Vec<Source> {
+        Source::deployed(AssetKind::Dictionary, environment).into()
+    }
+
+    fn refresh(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<(), AdminError> {
+        let kind = AssetKind::Dictionary;
+        let is_dynamic = kind
+            .get(state, environment, id)?
+            .is_some_and(|record| record.value.has_dynamic_values);
+        let object = newest_object(state, environment, &RolloutSubject::new(kind, id))?;
+        self.set(
+            id,
+            object.map(|object| Names::of_object(&object, is_dynamic)),
+        );
+        Ok(())
+    }
+}
+
+/// The kinds that have expressions. As in [`RolloutSubject::new`], the first stands for APIs.
+const READERS: [AssetKind; 3] = [
+    AssetKind::Unspecified,
+    AssetKind::SharedPolicyGroup,
+    AssetKind::Organization,
+];
+
+/// The IDs of deployed definitions, by what they read and by their kind.
+#[derive(Clone, Default)]
+pub(super) struct Readers(pub(super) InvertedIndex<(DictionaryRead, AssetKind)>);
+
+impl DerivedIndex for Readers {
+    type Scope = EnvironmentId;
+    type Error = AdminError;
+
+    fn sources(environment: &EnvironmentId) -> Vec<Source> {
+        READERS
+            .map(|kind| Source::deployed(kind, environment))
+            .concat()
+    }
+
+    fn refresh(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<(), AdminError> {
+        let mut keys = Vec::new();
+        for kind in READERS {
+            if let Some(object) = newest_object(state, environment, &RolloutSubject::new(kind, id))?
+            {
+                keys.extend(
+                    dictionary_reads(tidegate_model::edge_requirement::definition(&object))
+                        .into_keys()
+                        .map(|read| (read, kind)),
+                );
+            }
+        }
+        self.0.set(id, keys);
+        Ok(())
+    }
+}
+
+/// Names one of the [`Readers`] for a message.
+pub(super) fn reader_name(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    kind: AssetKind,
+    id: &str,
+) -> Result<String, AdminError> {
+    let (noun, name) = match kind {
+        AssetKind::Organization => return Ok("the organisation".to_owned()),
+        AssetKind::SharedPolicyGroup => (
+            "shared policy group",
+            kind.get(state, environment, id)?.map(|it| it.value.name),
+        ),
+        _ => (
+            "API",
+            query::api(state, environment, &id.into())?.map(|it| it.value.name),
+        ),
+    };
+    Ok(format!("the {noun} {:?}", name.unwrap_or_default()))
+}
+
+/// Describes each read of a dictionary or an entry that the environment lacks.
+pub fn missing_dictionaries(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<String>, AdminError> {
+    let (dictionaries, mut found) = (Dictionaries::of(state, environment)?, Vec::new());
+    for ((read, kind), ids) in Readers::of(state, environment)?.0.by_key() {
+        if dictionaries.lack(read) {
+            for id in ids {
+                let reader = reader_name(state, environment, *kind, id)?;
+                found.push(format!("{read} for {reader} in {environment}"));
+            }
+        }
+    }
+    Ok(found)
+}

@@ -1,0 +1,208 @@
+//! Warns of a write after which an expression reads a dictionary or an entry that is not deployed.
+
+use std::collections::BTreeMap;
+
+use tidegate_check::{DictionaryRead, dictionary_reads};
+use tidegate_control_access::Target;
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, asset_kinds::asset_kind};
+use tidegate_model::{
+    Asset, Kind, Notice, NoticeCode,
+    access::{Action, Permission},
+    asset::DictionarySource,
+};
+use tidegate_state::{AssetKind, EnvironmentId, Op, derived::DerivedIndex as _};
+
+use super::{
+    dictionary_index::{Dictionaries, Names, Readers, reader_name},
+    stored::{parse, parse_definition},
+};
+
+const API: AssetKind = AssetKind::Unspecified;
+
+/// Tells the author of the expression, or of the change to the dictionary. It rejects nothing, so that no API can hold up
+/// another team's dictionary.
+pub struct DictionaryReads;
+
+/// What a write does to a definition.
+#[derive(Clone, Copy)]
+enum Change<'a> {
+    Draft(&'a [u8]),
+    Deployment { object: &'a [u8], is_dynamic: bool },
+    Removal,
+}
+
+type Changes<'a> = BTreeMap<(AssetKind, &'a str), Change<'a>>;
+
+impl WriteRule for DictionaryReads {
+    fn runs_in_dry_run(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        for (environment, changes) in changes(&write.prepared.ops) {
+            let before = Dictionaries::of(write.state, environment)?;
+            let after = changed(&before, &changes)?;
+            for (&(kind, id), &change) in &changes {
+                let notices = match (kind, before.0.get(id)) {
+                    (AssetKind::Dictionary, None) => continue,
+                    (AssetKind::Dictionary, Some(old)) => {
+                        removed(write, environment, &changes, |read| {
+                            read.dictionary == old.key && after.lack(read) && !before.lack(read)
+                        })?
+                    }
+                    _ => missing(environment, change, &after)?,
+                };
+                let kind = if kind == API {
+                    Kind::Api
+                } else {
+                    asset_kind(kind)
+                };
+                for notice in notices {
+                    write.notices.add(kind, id, notice);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The drafts of a write that deploys nothing are judged as if it deployed them all.
+fn changes(ops: &[Op]) -> BTreeMap<&EnvironmentId, Changes<'_>> {
+    let deploys = ops
+        .iter()
+        .any(|op| matches!(op, Op::Deploy(_) | Op::DeployAsset(_)));
+    let mut all = BTreeMap::<_, Changes<'_>>::new();
+    for op in ops {
+        let (environment, kind, id, change) = match op {
+            Op::PutApi(op) if !deploys => (
+                &op.environment,
+                API,
+                op.record.id.as_str(),
+                Change::Draft(&op.record.document),
+            ),
+            Op::PutAsset(op) if !deploys => (
+                &op.environment,
+                op.record.kind(),
+                &*op.record.id,
+                Change::Draft(&op.record.document),
+            ),
+            Op::Deploy(op) => (
+                &op.environment,
+                API,
+                op.api_id.as_str(),
+                Change::Deployment {
+                    object: &op.object,
+                    is_dynamic: false,
+                },
+            ),
+            Op::DeployAsset(op) => (
+                &op.environment,
+                op.kind(),
+                &*op.id,
+                Change::Deployment {
+                    object: &op.object,
+                    is_dynamic: op.has_dynamic_values,
+                },
+            ),
+            Op::DeleteApi(op) => (&op.environment, API, op.id.as_str(), Change::Removal),
+            Op::DeleteAsset(op) => (&op.environment, op.kind(), &*op.id, Change::Removal),
+            Op::WithdrawAsset(op) => (&op.environment, op.kind(), &*op.id, Change::Removal),
+            _ => continue,
+        };
+        all.entry(environment)
+            .or_default()
+            .insert((kind, id), change);
+    }
+    all
+}
+
+fn changed(before: &Dictionaries, changes: &Changes<'_>) -> Result<Dictionaries, AdminError> {
+    let mut after = before.clone();
+    for (&(kind, id), &change) in changes {
+        let names = match change {
+            _ if kind != AssetKind::Dictionary => continue,
+            Change::Removal => None,
+            Change::Deployment { object, is_dynamic } => {
+                Some(Names::of_object(&parse(object)?, is_dynamic))
+            }
+            Change::Draft(document) => {
+                let Asset::Dictionary(draft) =
+                    parse_definition(tidegate_model::AssetKind::Dictionary, &parse(document)?)?
+                else {
+                    continue;
+                };
+                Some(Names {
+                    key: draft.key().to_owned(),
+                    entries: match draft.source {
+                        DictionarySource::Manual(entries) => Some(entries.into_keys().collect()),
+                        DictionarySource::Dynamic(_) => None,
+                    },
+                })
+            }
+        };
+        after.set(id, names);
+    }
+    Ok(after)
+}
+
+/// Returns the warnings about a definition with expressions.
+fn missing(
+    environment: &EnvironmentId,
+    change: Change<'_>,
+    dictionaries: &Dictionaries,
+) -> Result<Vec<Notice>, AdminError> {
+    let reads = match change {
+        Change::Removal | Change::Draft([]) => BTreeMap::new(),
+        Change::Draft(document) => dictionary_reads(&parse(document)?),
+        Change::Deployment { object, .. } => dictionary_reads(
+            tidegate_model::edge_requirement::definition(&parse(object)?),
+        ),
+    };
+    let missing = reads
+        .into_iter()
+        .filter(|(read, _)| dictionaries.lack(read));
+    Ok(Vec::from_iter(missing.map(|(read, path)| {
+        let message = format!("{read} is not deployed in {environment}");
+        Notice::new(NoticeCode::MissingDictionary, path, message)
+    })))
+}
+
+/// Returns the warnings about the readers that keep running without what a change removes.
+fn removed(
+    write: &PendingWrite<'_>,
+    environment: &EnvironmentId,
+    changes: &Changes<'_>,
+    is_removed: impl Fn(&DictionaryRead) -> bool,
+) -> Result<Vec<Notice>, AdminError> {
+    let (readers, mut notices) = (Readers::of(write.state, environment)?, Vec::new());
+    for ((read, kind), ids) in readers
+        .0
+        .by_key()
+        .iter()
+        .filter(|((read, _), _)| is_removed(read))
+    {
+        let mut ids = ids.iter().filter(|id| {
+            matches!(
+                changes.get(&(*kind, id.as_str())),
+                None | Some(Change::Draft(_))
+            )
+        });
+        let Some(id) = ids.next() else { continue };
+        let target = Target::asset(*kind, environment, id)
+            .unwrap_or_else(|| Target::api(environment, &id.into()));
+        let is_readable = *kind == AssetKind::Organization
+            || write
+                .principal
+                .may(&target, Permission::GatewayDefinition, Action::Read)?;
+        let reader = match is_readable {
+            true => reader_name(write.state, environment, *kind, id)?,
+            false => "another team's definition".to_owned(),
+        };
+        let message = match ids.count() {
+            0 => format!("{reader} still reads {read}"),
+            more => format!("{reader} and {more} more still read {read}"),
+        };
+        notices.push(Notice::new(NoticeCode::MissingDictionary, "", message));
+    }
+    Ok(notices)
+}
