@@ -259,3 +259,23 @@ fn a_counter_is_listed_by_name_and_reset_on_every_edge() -> anyhow::Result<()> {
     pass(edges[0], 1)?;
     edges.into_iter().try_for_each(expect_exhausted)
 }
+
+#[test]
+fn a_credential_in_a_key_is_neither_listed_nor_searched() -> anyhow::Result<()> {
+    let system = System::start(TIDEGATE, &["--no-sample"])?;
+    let upstream = Upstream::start("keyed")?;
+    let configuration = r#"{quota: {limit: 7, periodTimeUnit: DAYS, useKeyOnly: true, key: "{#request.params['api-key'][0]}"}}"#;
+    system.deploy(
+        "keyed.yaml",
+        &limited("Keyed", &upstream, "quota", configuration),
+    )?;
+    let listed = wait_for("the counter to be listed", TEST_TIMEOUT, || {
+        http::get(system.edge(0)?, "/keyed?api-key=hunter2")?;
+        Ok(system.json(&["quota", "list"])?.get(0).cloned())
+    })?;
+    assert_eq!(listed["key"], "key=*****:q:1d");
+    assert_eq!(system.json(&["quota", "list", "hunter"])?.get(0), None);
+    let described = system.json(&["quota", "describe", "key=hunter2:q:1d"])?;
+    assert_eq!(described["id"], listed["id"]);
+    Ok(())
+}

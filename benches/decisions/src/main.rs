@@ -217,6 +217,7 @@ fn main() {
             window: Window::Millis(HOUR_MS),
             weight: 1,
             now_ms: 1,
+            secret: None,
             tenant: "",
             mode: Mode::Local,
             unreachable: Unreachable::Closed,

@@ -129,7 +129,7 @@ impl Quotas {
     }
 }
 
-/// Masks the credentials in the key of a limit that counts by `Authorization`, because viewers can list counters.
+/// Masks what looks like a credential in a key, because viewers can list counters. Edges mask by the name of a key's source.
 fn masked(key: &str) -> Cow<'_, str> {
     let mut previous = "";
     let mut words = key.split([' ', ':']);

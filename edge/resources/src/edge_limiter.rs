@@ -151,6 +151,7 @@ mod tests {
     fn request(length_ms: u64, now_ms: u64) -> LimitRequest<'static> {
         LimitRequest {
             key: "key",
+            secret: None,
             tenant: "api",
             limit: 1,
             window: Window::Millis(length_ms),

@@ -197,6 +197,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 fn limit(weight: u64, length_ms: u64, unreachable: Unreachable) -> LimitRequest<'static> {
     LimitRequest {
         key: "key",
+        secret: None,
         tenant: "api",
         limit: 10,
         window: Window::Millis(length_ms),

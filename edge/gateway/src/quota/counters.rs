@@ -8,7 +8,10 @@ use std::{
 
 use arc_swap::ArcSwap;
 use tidegate_edge_resources::{EdgeLimiter, MonotonicClock};
-use tidegate_policy::budget::{Budgets, Permit, Resource};
+use tidegate_policy::{
+    LimitRequest,
+    budget::{Budgets, Permit, Resource},
+};
 use tidegate_quota::{
     CounterHasher, CounterId, Grant,
     edge::{Bounds, LeasedTokens},
@@ -139,14 +142,19 @@ impl SharedCounters {
     }
 
     /// Buffers the key of a counter for its owner, which shows it to operators.
-    pub(super) fn remember_key(&self, counter: CounterId, key: &str) {
+    pub(super) fn remember_key(&self, counter: CounterId, request: &LimitRequest<'_>) {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         if keys.len() >= KEYS_MAX {
             // Drops the keys of counters that were evicted before they were reported.
             keys.clear();
         }
-        let key = &key[..key.floor_char_boundary(KEY_BYTES_MAX)];
-        keys.entry(counter).or_insert_with(|| key.into());
+        keys.entry(counter).or_insert_with(|| {
+            let mut key = request.key.to_owned();
+            if let Some((start, end)) = request.secret {
+                key.replace_range(start..end, "*****");
+            }
+            key[..key.floor_char_boundary(KEY_BYTES_MAX)].into()
+        });
     }
 
     pub(super) fn take_key(&self, counter: CounterId) -> Option<Box<str>> {

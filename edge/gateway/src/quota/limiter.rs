@@ -82,7 +82,7 @@ impl SharedLimiter {
         match (counters.decision(result, request), permit) {
             (Some(decision), _) => LimitCheck::Decided(decision),
             (None, Some((health, permit))) => {
-                counters.remember_key(counter, request.key);
+                counters.remember_key(counter, request);
                 counters.outcomes.count(Outcome::Waited);
                 counters.report_needed.notify_one();
                 let pending = PendingRequest {
@@ -162,7 +162,7 @@ impl SharedLimiter {
             counters.count_overflow(request.tenant);
             return counters.charge_unshared(request);
         };
-        counters.remember_key(counter, request.key);
+        counters.remember_key(counter, request);
         counters.report_needed.notify_one();
         Duration::from_millis(pause_ms)
     }

@@ -15,6 +15,7 @@ use super::{SharedCounters, owners::OwnerHealth};
 #[derive(Debug)]
 pub(super) struct OwnedLimitRequest {
     key: Box<str>,
+    secret: Option<(usize, usize)>,
     tenant: Box<str>,
     limit: u64,
     window: Window,
@@ -28,6 +29,7 @@ impl OwnedLimitRequest {
     pub(super) fn new(request: &LimitRequest<'_>) -> Self {
         Self {
             key: request.key.into(),
+            secret: request.secret,
             tenant: request.tenant.into(),
             limit: request.limit,
             window: request.window,
@@ -41,6 +43,7 @@ impl OwnedLimitRequest {
     pub(super) fn request(&self) -> LimitRequest<'_> {
         LimitRequest {
             key: &self.key,
+            secret: self.secret,
             tenant: &self.tenant,
             limit: self.limit,
             window: self.window,

@@ -52,6 +52,7 @@ impl Edge {
     fn take_of(&self, key: &str, mode: Mode, unreachable: Unreachable) -> LimitCheck {
         self.limiter.take(&LimitRequest {
             key,
+            secret: None,
             tenant: "api",
             limit: 5,
             window: Window::Millis(60_000),

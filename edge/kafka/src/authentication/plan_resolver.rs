@@ -330,6 +330,7 @@ pub(super) async fn failure_delay(peer: &Peer, worker: &Worker) -> Duration {
     let now_ms = worker.services.time_and_random.now_ms();
     let taken = worker.services.limiter.take(&LimitRequest {
         key: &key,
+        secret: None,
         tenant: "kafka:failures",
         limit: FAILURES_MAX,
         window: Window::Millis(FAILURES_WINDOW_MS),

@@ -41,6 +41,7 @@ impl KafkaRate {
     pub fn charge<'a>(&'a self, tenant: &'a str, amount: u64, now_ms: u64) -> LimitRequest<'a> {
         LimitRequest {
             key: &self.key,
+            secret: None,
             tenant,
             limit: self.per_second,
             window: Window::Millis(1000),

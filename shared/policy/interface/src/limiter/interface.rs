@@ -63,6 +63,8 @@ pub const UNCOUNTED_PAUSE: Duration = Duration::from_millis(DEGRADED_PAUSE_MS);
 pub struct LimitRequest<'a> {
     /// Key of the counter, its kind included.
     pub key: &'a str,
+    /// Where a credential starts and ends in the key. Operators see that part masked.
+    pub secret: Option<(usize, usize)>,
     /// Group that shares a bound on the number of counters, so that a flood of keys in one tenant
     /// does not affect others.
     pub tenant: &'a str,

@@ -23,6 +23,7 @@ fn take(limiter: &LocalLimiter, key: &str, limit: u64, now_ms: u64) -> (bool, u6
 fn request(key: &str, limit: u64, now_ms: u64, weight: u64) -> LimitRequest<'_> {
     LimitRequest {
         key,
+        secret: None,
         tenant: "",
         limit,
         window: Window::Millis(1000),

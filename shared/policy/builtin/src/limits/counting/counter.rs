@@ -233,6 +233,7 @@ impl<U: PeriodUnit> CompiledLimit<U> {
     ) -> LimitRequest<'a> {
         LimitRequest {
             key,
+            secret: self.key.secret(exchange, key),
             tenant: &exchange.api.id,
             limit: request.limit,
             window: request.window,

@@ -8,6 +8,7 @@ use std::{borrow::Cow, net::Ipv6Addr};
 use aws_lc_rs::digest;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use tidegate_expression::{Requirements, Template};
+use tidegate_model::SecretName;
 use tidegate_policy::{ConfigError, Exchange};
 
 use super::counter::PolicyLabels;
@@ -18,10 +19,13 @@ const CUSTOM_BYTES_MAX: usize = 1024;
 /// Prefix of a longer key that is kept with its hash, so that it stays recognisable.
 const CUSTOM_PREFIX_BYTES: usize = 64;
 
+const KEY_ONLY_PREFIX: &str = "key=";
+
 /// How the key of a counter is made.
 #[derive(Debug)]
 pub(crate) struct CounterKey {
     custom: Option<Template>,
+    reads_secret: bool,
     is_key_only: bool,
     suffix: Box<str>,
 }
@@ -35,12 +39,14 @@ impl CounterKey {
         is_key_only: bool,
         suffix: String,
     ) -> Result<Self, ConfigError> {
+        let reads_secret = custom.is_some_and(reads_secret);
         let custom = custom
             .filter(|custom| !custom.trim().is_empty())
             .map(|custom| ConfigError::template(labels.field_path("key"), custom))
             .transpose()?;
         Ok(Self {
             custom,
+            reads_secret,
             is_key_only,
             suffix: suffix.into(),
         })
@@ -76,6 +82,38 @@ impl CounterKey {
         };
         Ok(custom.full_key(plan, subscription, &self.suffix))
     }
+
+    /// Returns where the custom part of this request's `key` starts and ends, if that part may have a credential.
+    pub(super) fn secret(&self, exchange: &Exchange, key: &str) -> Option<(usize, usize)> {
+        self.custom.as_ref()?;
+        let start = match key.starts_with(KEY_ONLY_PREFIX) {
+            true => KEY_ONLY_PREFIX.len(),
+            false => key.find(':')? + 1,
+        };
+        let end = key.len() - self.suffix.len();
+        let custom = key.get(start..end)?;
+        // A plan can take its API key from a header of any name.
+        let api_key = exchange
+            .attributes
+            .get_platform("api-key")
+            .and_then(|value| value.as_text());
+        (self.reads_secret || api_key.is_some_and(|api_key| custom.contains(api_key)))
+            .then_some((start, end))
+    }
+}
+
+/// Whether an expression of a template reads a value that is named like a secret.
+fn reads_secret(source: &str) -> bool {
+    let expressions = source
+        .split('{')
+        .skip(1)
+        .filter_map(|rest| rest.split('}').next());
+    let mut names = expressions.flat_map(|text| text.split(['\'', '"']));
+    // The attributes `jwt.claims` and `oauth.client_id` are no credentials.
+    names.any(|name| match name.contains('.') {
+        true => SecretName::Likely.matches(name),
+        false => SecretName::Possible.matches(name),
+    })
 }
 
 /// The evaluated custom key; empty if there is none.
@@ -93,10 +131,11 @@ impl CustomKey<'_> {
     pub(crate) fn full_key(self, plan: &str, subscription: &str, suffix: &str) -> String {
         let custom = bounded(self.text);
         let subscription = subscriber(subscription);
-        let length = plan.len() + subscription.len() + custom.len() + suffix.len() + "key=".len();
+        let length =
+            plan.len() + subscription.len() + custom.len() + suffix.len() + KEY_ONLY_PREFIX.len();
         let mut key = String::with_capacity(length);
         if self.is_key_only && !custom.is_empty() {
-            key.push_str("key=");
+            key.push_str(KEY_ONLY_PREFIX);
         } else {
             key.push_str(plan);
             if !subscription.is_empty() {
@@ -148,6 +187,19 @@ mod tests {
             is_key_only: false,
         };
         custom.full_key("free", subscription, ":rl")
+    }
+
+    #[test]
+    fn values_that_are_named_like_credentials_are_secret() {
+        for (source, expected) in [
+            ("{#request.headers['X-Gravitee-Api-Key'][0]}", true),
+            ("a-{#request.params[\"session\"]}", true),
+            ("{#context.attributes['jwt.token']}", true),
+            ("{#context.attributes['jwt.claims']['sub']}", false),
+            ("tokens-{#request.remoteAddress}-key", false),
+        ] {
+            assert_eq!(reads_secret(source), expected, "{source}");
+        }
     }
 
     #[test]
