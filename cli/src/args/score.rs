@@ -16,7 +16,7 @@ pub(crate) struct ScoreArgs {
     #[arg(long, value_name = "API", conflicts_with_all = ["files", "ruleset"])]
     pub api: Option<String>,
     /// List the scores of all APIs on the cluster, lowest first
-    #[arg(long, conflicts_with_all = ["files", "ruleset", "api", "format", "output_file"])]
+    #[arg(long, conflicts_with_all = ["files", "ruleset", "api", "format", "output_file", "strict"])]
     pub all: bool,
     /// Spectral ruleset, as a file or an npm package [default: .spectral.yaml, .yml, .json, .js or .mjs here; else the built-in rules]
     #[arg(long, short, value_name = "FILE")]

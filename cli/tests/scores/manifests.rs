@@ -74,3 +74,16 @@ fn files_and_stored_apis_of_all_types_have_the_same_findings() -> anyhow::Result
     assert_eq!(found[11]["range"]["start"]["line"], 19);
     Ok(())
 }
+
+#[test]
+fn advisory_findings_block_no_deployment() -> anyhow::Result<()> {
+    let system = start()?;
+    let admin = Caller::admin(&system)?;
+    admin.ok("environment update DEFAULT --minimum-score 100")?;
+    admin.apply(&careless("mcp-proxy", "mcp-proxy", "Authorization"), "")?;
+    let output = admin.command("deploy mcp-proxy")?.output()?;
+    let has_warning =
+        String::from_utf8_lossy(&output.stderr).contains("advisory findings lower the score");
+    assert!(output.status.success() && has_warning, "{output:?}");
+    Ok(())
+}

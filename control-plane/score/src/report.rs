@@ -23,7 +23,11 @@ pub fn overview(summaries: impl IntoIterator<Item = ScoreSummary>) -> Option<Sco
 }
 
 /// Adds the findings of all rulesets to a document. One that several rulesets report counts once.
-pub(crate) fn with_findings(head: ScoredDocument, mut findings: Vec<&Finding>) -> ScoredDocument {
+/// Also returns the score without advisory findings.
+pub(crate) fn with_findings(
+    head: ScoredDocument,
+    mut findings: Vec<&Finding>,
+) -> (ScoredDocument, u32) {
     findings.sort_by_key(|one| {
         (
             one.range.start,
@@ -38,6 +42,7 @@ pub(crate) fn with_findings(head: ScoredDocument, mut findings: Vec<&Finding>) -
     let counts = Summary::of(findings.iter().copied());
     findings.sort_by_key(|one| (one.is_advisory, one.severity));
     let failing = findings.partition_point(|one| !one.is_advisory);
+    let enforced = Summary::of(findings[..failing].iter().copied()).score();
     let mut bytes = 0;
     let listed = findings.into_iter().take(FINDINGS_MAX).map(render);
     let mut listed = Vec::from_iter(listed.take_while(|one| {
@@ -47,7 +52,7 @@ pub(crate) fn with_findings(head: ScoredDocument, mut findings: Vec<&Finding>) -
     let mut advisory_findings = listed.split_off(failing.min(listed.len()));
     advisory_findings.sort_by_key(|one| (one.start_line, one.start_character));
     listed.sort_by_key(|one| (one.start_line, one.start_character));
-    ScoredDocument {
+    let document = ScoredDocument {
         summary: Some(ScoreSummary {
             score: counts.score(),
             errors: counts.errors,
@@ -58,7 +63,8 @@ pub(crate) fn with_findings(head: ScoredDocument, mut findings: Vec<&Finding>) -
         findings: listed,
         advisory_findings,
         ..head
-    }
+    };
+    (document, enforced)
 }
 
 fn render(finding: &Finding) -> ScoreFinding {
@@ -93,7 +99,7 @@ mod tests {
             },
             ..Finding::error("rule", "a.yaml", "message")
         }));
-        let document = with_findings(
+        let (document, _) = with_findings(
             ScoredDocument::default(),
             findings.iter().chain(&findings).collect(),
         );

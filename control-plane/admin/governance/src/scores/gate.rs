@@ -6,14 +6,14 @@ use std::{fmt::Debug, sync::Arc};
 use futures::future::BoxFuture;
 use tidegate_control_access::{ENVIRONMENTS, decode};
 use tidegate_control_admin_core::{
-    AdminError, PendingWrite, PreparedWrite, WriteRule, dry_run::after as state_after,
+    AdminError, PendingWrite, WriteRule, dry_run::after as state_after,
     environment_settings::EnvironmentSettings, error::Prerequisite, lookup,
 };
 use tidegate_control_auth::Deadline;
-use tidegate_control_score::{Job, Rules, ScoreKey, Scorer, ScorerError};
-use tidegate_model::{ErrorCode, access::minimum_score};
+use tidegate_control_score::{CachedScore, Job, Rules, ScoreKey, Scorer, ScorerError};
+use tidegate_model::{ErrorCode, Kind, Notice, NoticeCode, access::minimum_score};
 use tidegate_proto::admin::v1::ScoreReport;
-use tidegate_state::{Op, StateReader};
+use tidegate_state::Op;
 use tokio::time::timeout;
 
 /// The documents that a write holds while it waits for their scores. It is prepared again for more.
@@ -28,7 +28,7 @@ impl WriteRule for MinimumScore {
     }
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
-        enforce(write.state, &self.0, write.prepared)
+        enforce(&self.0, write)
     }
 }
 
@@ -51,11 +51,8 @@ impl Prerequisite for Unscored {
 /// A rollback passes, because it is how an incident is ended.
 ///
 /// Reads have few threads, so this only looks scores up. It defers the write for missing ones.
-pub(crate) fn enforce(
-    state: &dyn StateReader,
-    scorer: &Scorer,
-    write: &PreparedWrite,
-) -> Result<(), AdminError> {
+fn enforce(scorer: &Scorer, pending: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+    let (state, write) = (pending.state, &*pending.prepared);
     let deployments = Vec::from_iter(write.ops.iter().filter_map(|op| match op {
         Op::Deploy(deploy) if deploy.rollback_of == 0 => Some(deploy),
         _ => None,
@@ -83,13 +80,24 @@ pub(crate) fn enforce(
     for deploy in deployments {
         let api = lookup::api(&after, environment, &deploy.api_id)?.value;
         match scorer.cached(&ScoreKey::of(&after, environment, &api, &rules)?) {
-            Some(summary) if summary.score < minimum => {
+            Some(CachedScore { summary, enforced }) if enforced < minimum => {
                 let message = format!(
                     "API {:?} has a score of {} %, and environment {environment:?} deploys only from {minimum} %: \
                      store it without deploying, and list its findings with `tidegate score --api`",
                     api.name, summary.score
                 );
                 return Err(AdminError::precondition(ErrorCode::ScoreTooLow, message));
+            }
+            Some(CachedScore { summary, .. }) if summary.score < minimum => {
+                let message = format!(
+                    "advisory findings lower the score to {} %, below the minimum of {minimum} %",
+                    summary.score
+                );
+                pending.notices.add(
+                    Kind::Api,
+                    &deploy.api_id,
+                    Notice::new(NoticeCode::ScoreBelowMinimum, "", message),
+                );
             }
             None if bytes < UNSCORED_BYTES_MAX => {
                 let job = Job::read(&after, environment, api, Arc::clone(&rules))?;

@@ -109,7 +109,8 @@ impl<const N: usize> Selection<N> {
             for api in apis.filter(|api| self.visible.contains(&api.id)) {
                 let mut scores = [None; N];
                 for (score, rules) in scores.iter_mut().zip(&self.rules) {
-                    *score = scorer.cached(&ScoreKey::of(state, &self.environment, &api, rules)?);
+                    let key = ScoreKey::of(state, &self.environment, &api, rules)?;
+                    *score = scorer.cached(&key).map(|cached| cached.summary);
                 }
                 rows.push(Row {
                     id: api.id.into(),
