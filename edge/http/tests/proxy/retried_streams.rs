@@ -1,4 +1,4 @@
-//! Failover and the `retry` policy let streams pass, and still repeat them.
+//! Failover, `retry` and `traffic-shadowing` let streams pass, and still repeat them.
 
 use std::{
     convert::Infallible,
@@ -73,6 +73,25 @@ fn start_call(edge: &Edge) -> TcpStream {
     client
 }
 
+/// Sends `first`, and `second` only after its echo.
+async fn call_two_way(edge: &Edge) {
+    let (mut sender, _driver) = http2::connect(edge.address).await;
+    let (frames, body) = mpsc::unbounded_channel::<Result<_, Infallible>>();
+    let send = |text| frames.send(Ok(Frame::data(Bytes::from(text)))).unwrap();
+    send("first");
+    let request = http::Request::post("http://a/a.B/C")
+        .header("content-type", "application/grpc")
+        .body(StreamBody::new(UnboundedReceiverStream::new(body)));
+    let mut response = sender.send_request(request.unwrap()).await.unwrap();
+    assert_eq!(response.headers().get("grpc-status"), None);
+    let echoed = response.body_mut().frame().await.unwrap().unwrap();
+    assert_eq!(echoed.into_data().unwrap(), "first");
+    send("second");
+    drop(frames);
+    let rest = response.into_body().collect().await.unwrap();
+    assert_eq!(rest.to_bytes(), "second");
+}
+
 #[test]
 fn a_two_way_call_moves_to_another_endpoint_and_stays_open() {
     // Stopped outside the runtime, which has to end its connections first.
@@ -80,23 +99,33 @@ fn a_two_way_call_moves_to_another_endpoint_and_stays_open() {
     http2::run(async {
         for definition in repeating(&[&server(true).await, &server(false).await], 60_000) {
             let edge = Edge::serving(vec![definition]);
-            let (mut sender, _driver) = http2::connect(edge.address).await;
+            call_two_way(&edge).await;
             edges.push(edge);
-            let (frames, body) = mpsc::unbounded_channel::<Result<_, Infallible>>();
-            let send = |text| frames.send(Ok(Frame::data(Bytes::from(text)))).unwrap();
-            send("first");
-            let request = http::Request::post("http://a/a.B/C")
-                .header("content-type", "application/grpc")
-                .body(StreamBody::new(UnboundedReceiverStream::new(body)));
-            let mut response = sender.send_request(request.unwrap()).await.unwrap();
-            assert_eq!(response.headers().get("grpc-status"), None);
-            let echoed = response.body_mut().frame().await.unwrap().unwrap();
-            assert_eq!(echoed.into_data().unwrap(), "first");
-            send("second");
-            drop(frames);
-            let rest = response.into_body().collect().await.unwrap();
-            assert_eq!(rest.to_bytes(), "second");
         }
+    });
+}
+
+#[test]
+fn a_two_way_call_is_shadowed_at_its_end() {
+    let mut edges = Vec::new();
+    http2::run(async {
+        let shadow = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let configuration =
+            json!({"target": format!("grpc://{}/a.B/C", shadow.local_addr().unwrap())});
+        let mut definition = api("a", "/", &[&server(false).await]);
+        definition["flows"] =
+            json!([{"request": [{"policy": "traffic-shadowing", "configuration": configuration}]}]);
+        edges.push(Edge::serving(vec![definition]));
+        call_two_way(&edges[0]).await;
+        let mut connection = h2::server::handshake(shadow.accept().await.unwrap().0)
+            .await
+            .unwrap();
+        let (mut copy, _respond) = connection.accept().await.unwrap().unwrap();
+        tokio::spawn(async move { connection.accept().await.is_none() });
+        assert_eq!(
+            copy.body_mut().data().await.unwrap().unwrap(),
+            "firstsecond"
+        );
     });
 }
 

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use http::HeaderMap;
 use http_body::{Frame, SizeHint};
 use tidegate_policy::{
-    RequestStream,
+    BodyReceiver, RequestStream,
     budget::{ApiShares, Permit, Resource, UNCOUNTED_BYTES_MAX},
 };
 
@@ -136,6 +136,15 @@ impl RecordedBody {
 impl RequestStream for RecordedBody {
     fn is_repeatable(&self) -> bool {
         self.copy.borrow().is_some() && !self.has_failed.get()
+    }
+
+    fn copy(&self, receiver: BodyReceiver) {
+        let mut source = self.source.borrow_mut();
+        if let Some(recording) = self.copy.borrow().as_ref().filter(|_| source.attempt == 0) {
+            let bytes_max = usize::try_from(recording.bytes_max).unwrap_or(usize::MAX);
+            source.body =
+                std::mem::take(&mut source.body).copied(bytes_max, &recording.shares, receiver);
+        }
     }
 
     fn endpoint_wait(&self) -> Duration {

@@ -12,7 +12,7 @@ use crate::{exchange::Exchange, future::BoxFuture, outcome::Failure, services::S
 /// A request step adds one to [`Exchange::interceptors`]; the last one added is the outermost. The
 /// request's headers and content stay in the exchange after a call, so that it can be retried.
 pub trait Interceptor: Send + Sync + fmt::Debug {
-    /// Whether it may call more than once. The request body is then buffered, or recorded as it passes if it is a stream.
+    /// Whether it may send the request more than once. The body is then buffered, or recorded as it passes if it is a stream.
     fn repeats_request(&self) -> bool {
         false
     }
@@ -78,6 +78,10 @@ pub trait RequestStream {
 
     /// Returns how long the current call has waited for its endpoint alone; zero while it waits for the client.
     fn endpoint_wait(&self) -> Duration;
+
+    /// Gives `receiver` a copy of the body at its end. There is no copy once a call has begun, nor of a body that fails,
+    /// has trailers, or exceeds its limit or its API's share of memory.
+    fn copy(&self, receiver: BodyReceiver);
 }
 
 /// Data that policies add to the exchange's access-log record.

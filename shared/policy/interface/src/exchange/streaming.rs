@@ -22,6 +22,13 @@ const STREAM_TYPES: [&str; 10] = [
 ];
 
 impl ExchangeRequest {
+    /// Returns whether it is a call of gRPC over HTTP/2, as opposed to gRPC-Web.
+    #[must_use]
+    pub fn is_grpc(&self) -> bool {
+        has_type(&self.headers, "application/grpc")
+            && !has_type(&self.headers, "application/grpc-web")
+    }
+
     /// Returns whether the client may wait for the response before it ends the request.
     #[must_use]
     pub fn is_stream(&self) -> bool {
