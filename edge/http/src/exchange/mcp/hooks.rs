@@ -71,6 +71,7 @@ impl<'s> Protocol<'s> for Mcp<'s> {
         _: &'a mut Transfer<'s>,
         _: &'a EnteredFlows<'_>,
     ) -> Pending<'a, Interruption> {
+        self.has_passed_flows = true;
         let response = match (&self.handling, &self.api.tools) {
             (Handling::ListTools, Some(tools)) => respond(Some(&tools.server.list(&self.message))),
             (Handling::Respond(response), _) => respond(response.as_ref()),

@@ -10,8 +10,8 @@ use http::{
 };
 use tidegate_mcp::{Dispatch, HttpCall, Message, RpcError};
 use tidegate_policy::{
-    AiCall, CostEstimate, Exchange, ExchangeRequest, Failure, McpCall, Query, RequestPath,
-    alternative_interpretations,
+    AiCall, CostEstimate, Exchange, ExchangeRequest, Failure, McpCall, Query, ReplacedMessage,
+    RequestPath, alternative_interpretations,
 };
 
 use super::state::{Handling, Mcp};
@@ -150,7 +150,7 @@ impl Mcp<'_> {
         };
         let version = request.headers.find_text(&PROTOCOL_VERSION);
         let version = version.map(str::to_owned);
-        let (message, original) = (Arc::clone(&call.message), body.clone());
+        let message = Arc::clone(&call.message);
         let dispatching = services.run_or_offload(effort, &tools.server, move |server| {
             server.dispatch(&message, &body, version.as_deref())
         });
@@ -160,9 +160,10 @@ impl Mcp<'_> {
             Dispatch::ListTools => Handling::ListTools,
             Dispatch::Call(http) => {
                 const INVALID: &str = "The arguments give no valid request to this API";
+                let replaced = ReplacedMessage::of(request);
                 self.replace_request(request, http, tools, transfer)
                     .ok_or_else(|| RpcError::new(200, RpcError::INVALID_PARAMS, INVALID))?;
-                call.replaced_body = Some(original);
+                call.replaced = Some(replaced);
                 Handling::CallTool
             }
         })

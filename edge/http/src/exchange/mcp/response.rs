@@ -37,7 +37,13 @@ impl Mcp<'_> {
             .error
             .as_ref()
             .and_then(|error| error.key.as_deref());
-        let is_allowed = self.is_admitted && key != Some(mcp_acl::DENIED);
+        // A client renews its token or its session only for the status itself.
+        let needs_login = !self.has_passed_flows
+            && matches!(
+                exchange.response.status,
+                StatusCode::UNAUTHORIZED | StatusCode::TEMPORARY_REDIRECT
+            );
+        let is_allowed = self.is_admitted && !needs_login && key != Some(mcp_acl::DENIED);
         match (&self.handling, &self.api.tools) {
             (Handling::CallTool, Some(tools)) if is_allowed => {
                 self.wrap_result(tools, exchange, transfer).await?;

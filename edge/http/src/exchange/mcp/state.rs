@@ -16,6 +16,8 @@ pub(in crate::exchange) struct Mcp<'s> {
     pub(super) handling: Handling,
     /// Whether the client has passed its plan and the checks of the protocol.
     pub(super) is_admitted: bool,
+    /// Whether the request has passed its flows too.
+    pub(super) has_passed_flows: bool,
     /// The subscription and the user that its plan has identified.
     pub(super) caller: String,
     /// Whether the response, even an error, has become the result of a tool.
@@ -51,6 +53,7 @@ impl<'s> Mcp<'s> {
             message: Arc::default(),
             handling: Handling::Plain,
             is_admitted: false,
+            has_passed_flows: false,
             caller: String::new(),
             has_result: false,
         }

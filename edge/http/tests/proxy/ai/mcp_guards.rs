@@ -7,7 +7,7 @@ use tidegate_edge_testkit::definition::{api, flow, object, snapshot};
 use tidegate_model::{OrganizationObject, SharedPolicyGroupObject};
 
 use super::fixture::{acl, parsed, post, responding, rpc, step, typed_api};
-use crate::edge::Edge;
+use crate::{edge::Edge, upstream::Upstream};
 
 /// Serves `definition` with `flows` at its `owner`, and the group `g`, which allows the tool `read`.
 fn serve(mut definition: Value, owner: &str, flows: Value) -> Edge {
@@ -135,6 +135,11 @@ fn conditions_of_access_lists_and_other_guards_of_the_mcp_path_apply_to_tool_cal
             0,
         ),
         ("/mcp", shallow, 0),
+        (
+            "/mcp",
+            step("request-content-limit", &json!({"limit": 9})),
+            0,
+        ),
         ("/mcp", deny.clone(), 0),
         ("/mcp", step("mock", &json!({"status": "403"})), 0),
         // These are meant for other requests than the tool's.
@@ -159,4 +164,46 @@ fn conditions_of_access_lists_and_other_guards_of_the_mcp_path_apply_to_tool_cal
         );
         assert_eq!(backend.served() - before, calls, "{path} {guard}");
     }
+}
+
+#[test]
+fn a_guard_sees_the_query_of_a_message_and_its_headers_reach_the_tool() {
+    let backend = Upstream::echo("a");
+    let mut deny = step(
+        "policy-interrupt",
+        &json!({"errorKey": "NO", "message": "no"}),
+    );
+    deny["condition"] = json!("{#request.params.getFirst('k') != 'a%40'}");
+    let name = step(
+        "transform-headers",
+        &json!({"addHeaders": [{"name": "x-user", "value": "verified"}]}),
+    );
+    let flows = json!([flow("/mcp", "EQUALS", &json!([deny, name]), &json!([]))]);
+    let edge = serve(tools_api(&backend.url()), "api", flows);
+    let call = rpc("tools/call", &json!({"name": "read"}));
+    let echo = post(&edge, "/ai/mcp?k=%61%40", &[("x-user", "forged")], &call).body;
+    assert!(
+        echo.contains("verified") && !echo.contains("forged"),
+        "{echo}"
+    );
+}
+
+#[test]
+fn only_the_401_of_a_step_reaches_the_client_of_a_tool() {
+    let backend = responding(401, "{}");
+    let rule =
+        json!({"input": "{#request.headers['x-token'][0]}", "constraint": {"type": "NOT_NULL"}});
+    let require = step(
+        "policy-request-validation",
+        &json!({"status": "401", "rules": [rule]}),
+    );
+    let edge = serve(
+        tools_api(&backend.url()),
+        "api",
+        json!([{"request": [require]}]),
+    );
+    let call = rpc("tools/call", &json!({"name": "read"}));
+    let found =
+        ["x-other", "x-token"].map(|name| post(&edge, "/ai/mcp", &[(name, "a")], &call).status);
+    assert_eq!(found, [401, 200]);
 }

@@ -3,11 +3,14 @@
 use std::{fmt::Debug, sync::Arc};
 
 use bytes::Bytes;
-
+use http::{
+    HeaderName, HeaderValue,
+    header::{CONTENT_LENGTH, CONTENT_TYPE},
+};
 use tidegate_llm::Assumptions;
 use tidegate_mcp::{ListFilter, Message};
 
-use super::{Exchange, RequestPath};
+use super::{Exchange, ExchangeRequest, Query, RequestPath};
 use crate::{Services, future::BoxFuture, limiter::Reservation, outcome::Failure};
 
 /// The state of an exchange in one of these protocols.
@@ -35,8 +38,36 @@ pub struct McpCall {
     pub audience: serde_json::Value,
     /// The MCP path of its API, if the message is valid.
     pub path: Option<RequestPath>,
-    /// The body of the message, if the request of a tool has replaced it.
-    pub replaced_body: Option<Bytes>,
+    /// Present if the request of a tool has replaced the message.
+    pub replaced: Option<ReplacedMessage>,
+}
+
+/// The parts of an MCP message that the request of its tool lacks.
+#[derive(Clone, Debug)]
+pub struct ReplacedMessage {
+    pub(super) query: Query,
+    pub(super) headers: Vec<(HeaderName, HeaderValue)>,
+    pub(super) body: Bytes,
+}
+
+impl ReplacedMessage {
+    /// Copies those parts of a request whose body is buffered.
+    #[must_use]
+    pub fn of(request: &ExchangeRequest) -> Self {
+        let body = request.content.bytes().cloned().unwrap_or_default();
+        let headers = request
+            .headers
+            .iter()
+            .filter(|(name, _)| *name == CONTENT_TYPE || name.as_str().starts_with("mcp-"));
+        let mut headers =
+            Vec::from_iter(headers.map(|(name, value)| (name.clone(), value.clone())));
+        headers.push((CONTENT_LENGTH, body.len().into()));
+        Self {
+            query: request.query.clone(),
+            headers,
+            body,
+        }
+    }
 }
 
 impl McpCall {

@@ -1,6 +1,6 @@
 //! The MCP message behind a request. Steps that guard the MCP path run on it, because a tool's request has another path.
 
-use http::{HeaderValue, Method, header::CONTENT_TYPE};
+use http::Method;
 use tidegate_expression::{Condition, Value};
 
 use super::{Exchange, RequestPath};
@@ -14,7 +14,7 @@ impl Exchange {
                 .path
                 .as_ref()
                 .is_some_and(|path| path.raw() == self.request.path.raw());
-            call.is_local || (call.replaced_body.is_some() && is_on_mcp_path)
+            call.is_local || (call.replaced.is_some() && is_on_mcp_path)
         })
     }
 
@@ -26,17 +26,18 @@ impl Exchange {
         let (path, mut copy) = (call.path.clone()?, self.clone());
         let request = &mut copy.request;
         request.path = path;
-        if let Some(body) = &call.replaced_body {
-            request.method = Method::POST;
-            request
-                .headers
-                .set(CONTENT_TYPE, HeaderValue::from_static("application/json"));
-            request.content.set(body.clone());
+        if let Some(replaced) = &call.replaced {
+            (request.method, request.query) = (Method::POST, replaced.query.clone());
+            for (name, value) in &replaced.headers {
+                request.headers.put(name, value);
+            }
+            request.content.set(replaced.body.clone());
         }
         Some(copy)
     }
 
-    /// Keeps what steps have found and decided. Changes to the message or its route must not reach a tool's request.
+    /// Keeps what steps have found and decided, and their headers, which may say who the caller is. Changes to the message's
+    /// body or route must not reach a tool's request.
     pub fn merge_mcp_message(&mut self, mut message: Self) {
         for name in [
             "request.endpoint",
@@ -51,6 +52,14 @@ impl Exchange {
             }
         }
         self.adopt_caller(&message);
+        let replaced = self.mcp().and_then(|call| call.replaced.as_ref());
+        for (name, _) in replaced.iter().flat_map(|replaced| &replaced.headers) {
+            match self.request.headers.find_value(name) {
+                Some(own) => message.request.headers.put(name, &own),
+                None => message.request.headers.discard(name),
+            }
+        }
+        self.request.headers = message.request.headers;
         (self.ai, self.attributes) = (message.ai, message.attributes);
         (self.invoker, self.response) = (message.invoker, message.response);
     }
