@@ -150,6 +150,8 @@ fn a_text_that_does_not_parse_may_hide_the_fields_that_it_names() {
         (r#"{"id":1}{}"#, true),
         (r#"{} {"\u0069d":1}"#, true),
         ("/**/{'id':1}", true),
+        ("\u{1e}{\"id\":1}", true),
+        (r#"1 "[" {"id":1}"#, true),
         ("{id:1,}", true),
         (r#"{"id":1}"#, false),
         (r#"{"valid":1}{"idle":"\ué"}"#, false),

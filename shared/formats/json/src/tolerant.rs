@@ -37,9 +37,16 @@ impl Document {
 /// comments or unquoted names.
 pub(crate) fn lenient_text(bytes: &[u8]) -> Option<String> {
     let text = decode_wide(bytes).map_or_else(|| String::from_utf8_lossy(bytes), Cow::Owned);
-    let start = text.trim_start_matches(|one: char| one.is_whitespace() || one == '\u{feff}');
+    // RFC 7464 starts each value with a record separator.
+    let start = text.trim_start_matches(|one: char| {
+        one.is_whitespace() || matches!(one, '\u{feff}' | '\u{1e}')
+    });
+    let before = start[..start.find(['{', '['])?].replace('\u{1e}', " ");
+    let mut scalars =
+        serde_json::Deserializer::from_str(&before).into_iter::<serde::de::IgnoredAny>();
     // Gson skips `#` comments and the prefix `)]}'`.
-    let resembles_json = start.starts_with(['{', '[', '/', '#', ')']) && start.contains(['{', '[']);
+    let resembles_json = start.starts_with(['/', '#', ')'])
+        || scalars.all(|scalar| scalar.map_or_else(|error| error.is_eof(), |_| true));
     resembles_json.then(|| unescaped(start))
 }
 

@@ -94,8 +94,8 @@ impl<'s> RequestPipeline<'s> {
         self.prepare_flows(plan_flows, api);
         let of_plan = self.enter_flows(plan_flows).await?;
         let of_api = self.enter_flows(&api.flows).await?;
-        if self.exchange.request.content.is_ambiguous() {
-            return Err(ambiguous_content().into());
+        if self.exchange.request.content.has_hidden_value() {
+            self.check_hidden_value([platform, plan_flows, &api.flows])?;
         }
         let entered = EnteredFlows {
             platform: (platform, &self.platform),
@@ -122,6 +122,19 @@ impl<'s> RequestPipeline<'s> {
         self.leave_flows(plan_flows, &of_plan).await?;
         self.leave_flows(&api.flows, &of_api).await?;
         Ok(streams.check_after(self.waited(), || self.access())?)
+    }
+
+    /// Rejects a body whose hidden value may decide on access, a limit, a route or a cache key. A step can get that value
+    /// from another, through a header or an attribute.
+    #[cold]
+    fn check_hidden_value(&self, flows: [&Flows; 3]) -> Result<(), Interruption> {
+        let is_decisive = self.exchange.request.content.is_ambiguous()
+            || !self.exchange.interceptors.is_empty()
+            || flows.into_iter().any(Flows::has_guards);
+        match is_decisive {
+            true => Err(ambiguous_content().into()),
+            false => Ok(()),
+        }
     }
 
     /// Runs the security chain, which selects the plan.

@@ -80,6 +80,7 @@ fn lenient_syntax_hides_no_field_from_a_condition() {
         "policy-assign-attributes",
         &json!({"attributes": [attribute]}),
     );
+    let copy = step("transform-headers", &json!({"addHeaders": [attribute]}));
     for (steps, expected) in [
         (json!([deny("#request.jsonContent.tier")]), [400, 400, 200]),
         (
@@ -90,7 +91,18 @@ fn lenient_syntax_hides_no_field_from_a_condition() {
             json!([assign, deny("#context.attributes['tier']")]),
             [400, 400, 200],
         ),
-        (json!([assign, deny("#request.method")]), [200; 3]),
+        (
+            json!([copy, deny("#request.headers.getFirst('tier')")]),
+            [400, 400, 200],
+        ),
+        (
+            json!([step(
+                "rate-limit",
+                &json!({"rate": {"limit": 9, "key": attribute["value"]}})
+            )]),
+            [400, 400, 200],
+        ),
+        (json!([assign]), [200; 3]),
     ] {
         let mut definition = api("api", "/a", &[&backend.url()]);
         definition["flows"] = json!([flow("/", "STARTS_WITH", &steps, &json!([]))]);
@@ -99,4 +111,11 @@ fn lenient_syntax_hides_no_field_from_a_condition() {
         let found = bodies.map(|body| send(edge.address, "POST", "/a", &[], body).status);
         assert_eq!(found, expected, "{steps}");
     }
+    let mut definition = api("api", "/a", &[&backend.url()]);
+    definition["flows"] = json!([{"response": [deny("#request.jsonContent.tier")]}]);
+    let edge = Edge::serving(vec![definition]);
+    assert_eq!(
+        send(edge.address, "POST", "/a", &[], "{tier:'dear'}").status,
+        400
+    );
 }

@@ -161,6 +161,12 @@ impl Content {
         self.ambiguity.set(clone.ambiguity.get());
     }
 
+    /// Returns whether any expression may have missed a value that the endpoint would find in this body.
+    #[must_use]
+    pub fn has_hidden_value(&self) -> bool {
+        self.ambiguity.get() != Ambiguity::None
+    }
+
     /// Returns whether a condition may have missed a value that the endpoint would find in this body.
     #[must_use]
     pub fn is_ambiguous(&self) -> bool {

@@ -40,6 +40,32 @@ impl QueryParameter {
         decoded(&self.name)
     }
 
+    /// Returns the value with letters, digits, `-`, `.` and `_` decoded. No client needs to encode those (RFC 3986 §2.3), and
+    /// doing so must not hide a value from a rule.
+    pub(super) fn normalized_value(&self) -> Option<Text> {
+        let value = self.value.as_ref()?;
+        let Some((start, rest)) = value.split_once('%') else {
+            return Some(value.clone());
+        };
+        let mut text = start.to_owned();
+        for piece in rest.split('%') {
+            let byte = piece
+                .get(..2)
+                .and_then(|digits| u8::from_str_radix(digits, 16).ok());
+            // After an incomplete escape, as in `%%36%31`, decoding would form a new one.
+            let is_safe = !text.bytes().rev().take(2).any(|byte| byte == b'%');
+            match byte
+                .filter(|byte| is_safe && (byte.is_ascii_alphanumeric() || b"-._".contains(byte)))
+            {
+                Some(byte) => {
+                    text.extend([char::from(byte)].into_iter().chain(piece.chars().skip(2)))
+                }
+                None => text.extend(["%", piece]),
+            }
+        }
+        Some(text.into())
+    }
+
     /// Whether the client has sent it, and no step has replaced it.
     #[must_use]
     pub fn is_received(&self) -> bool {

@@ -223,14 +223,17 @@ fn params(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
         let named = request.query.parameters().iter().filter(|parameter| {
             parameter.name.as_str() == key.as_str() || parameter.decoded_name() == key.as_str()
         });
-        return values_of(named.map(|parameter| parameter.value.clone().into()), path);
+        return values_of(
+            named.map(|parameter| parameter.normalized_value().into()),
+            path,
+        );
     }
     let grouped = grouped(
         request
             .query
             .parameters()
             .iter()
-            .map(|parameter| (parameter.name.as_str(), parameter.value.clone().into())),
+            .map(|parameter| (parameter.name.as_str(), parameter.normalized_value().into())),
     );
     Lookup::found(grouped, 1)
 }
