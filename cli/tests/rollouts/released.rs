@@ -1,5 +1,7 @@
 //! Edges of earlier releases in a cluster that uses rollouts and new settings.
 
+use tidegate_testkit::{TEST_TIMEOUT, eventually, http};
+
 use super::fixture::{Fleet, shop};
 
 #[test]
@@ -72,4 +74,58 @@ fn a_released_edge_rejects_a_new_setting_but_stops_the_api() -> anyhow::Result<(
     );
     fleet.system.ok(&["stop", "Shop"])?;
     fleet.until_changed(2).map(drop)
+}
+
+#[test]
+#[ignore = "builds the first and the latest release; run by make chaos"]
+fn a_released_edge_denies_requests_while_it_cannot_run_the_organisations_flows()
+-> anyhow::Result<()> {
+    let mut fleet = Fleet::start("1")?;
+    let service = fleet.system.upstream()?;
+    let organization = |steps: &str| {
+        format!(
+            "apiVersion: tidegate/v1\nkind: Organization\nmetadata: {{name: DEFAULT}}\nspec: {{flows: [{{request: [{steps}]}}]}}\n"
+        )
+    };
+    let step = format!(
+        "{{policy: external-auth, configuration: {{target: 'http://{service}', http: {{allowedStatuses: [200]}}}}}}"
+    );
+    fleet
+        .system
+        .deploy("organization.yaml", &organization(&step))?;
+    assert_eq!(fleet.join("current", &[])?, "old");
+    let warning = |fleet: &Fleet| {
+        fleet
+            .system
+            .run(&["cluster", "raise-level"])
+            .map(|ran| ran.stderr)
+    };
+    assert!(!warning(&fleet)?.contains("edges"));
+
+    let mut edges = Vec::new();
+    for (name, program) in [
+        ("first", tidegate_testkit::released::first_edge()?),
+        (
+            "latest",
+            tidegate_testkit::released::latest_programs()?.join("tidegate-edge"),
+        ),
+    ] {
+        let edge = fleet
+            .system
+            .add_edge_of(&program, name, &fleet.bundle(name, &[])?, &[])?;
+        eventually("the denial", TEST_TIMEOUT, || {
+            let response = http::get(edge.of("http")?, "/shop")?;
+            assert_ne!(response.status, 200, "{name}");
+            Ok(response.text().contains("needs an edge of release 0.3.0"))
+        })?;
+        edges.push((name, edge));
+    }
+    assert!(warning(&fleet)?.contains("edges of an older release: 2"));
+    // They still follow their view.
+    fleet
+        .system
+        .deploy("organization.yaml", &organization(""))?;
+    edges
+        .into_iter()
+        .try_for_each(|(name, edge)| fleet.add(name, edge).map(drop))
 }

@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
     cluster_service_client::ClusterServiceClient, finding::Severity,
 };
 
-use super::{backup, formatting, older_nodes, rotate};
+use super::{backup, formatting, older_nodes, outdated::older_edges, rotate};
 use crate::{
     args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
     commands::dev,
@@ -144,7 +144,10 @@ async fn raise_level(global: &Global, cluster: &mut Client) -> Result<(), Failur
             raised.before
         )
     };
-    if let Some(older) = older_nodes(global).await {
+    let edges = older_edges(global).await.unwrap_or_else(|failure| {
+        Some(format!("cannot check the releases of the edges: {failure}"))
+    });
+    for older in older_nodes(global).await.into_iter().chain(edges) {
         output::note(&format!("warning: {older}"));
     }
     let value = json!({ "before": raised.before, "after": raised.after });

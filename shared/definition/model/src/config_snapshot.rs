@@ -10,7 +10,7 @@ use tidegate_secret::ApiSecrets;
 
 use crate::{
     ApiId, ApplicationId, DefinitionText, Epoch, PlanId, Revision, Secret, SubscriptionId,
-    api::GroupScope, webhook::WebhookObject,
+    api::GroupScope, edge_requirement::EncodedOrganization, webhook::WebhookObject,
 };
 
 /// Rejection code of an object whose secret is missing, denied or empty. The edge retries by itself.
@@ -167,14 +167,24 @@ impl fmt::Debug for DictionaryObject {
 
 /// The deployed flows of the organisation.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(from = "EncodedOrganization")]
 pub struct OrganizationObject {
     /// Identifier of the organisation.
     pub id: String,
     /// Its canonical document.
     pub definition: Value,
     /// Number of the deployment.
-    #[serde(deserialize_with = "crate::edge_requirement::deployment_number")]
     pub deployment_number: u64,
+}
+
+impl From<EncodedOrganization> for OrganizationObject {
+    fn from(encoded: EncodedOrganization) -> Self {
+        Self {
+            id: encoded.id,
+            definition: encoded.actual_definition.unwrap_or(encoded.definition),
+            deployment_number: encoded.deployment_number,
+        }
+    }
 }
 
 /// Dynamic properties of an API, fetched since its deployment.

@@ -2,18 +2,48 @@
 //!
 //! The object's `deployment_number` is written as text, which those edges cannot decode and quote in their rejection. Its
 //! definition is unchanged.
+//!
+//! Those edges would serve all APIs without the organisation's flows if they rejected them. That object therefore gives them
+//! flows that deny every request, and has its own definition in a field that they ignore.
 
-use serde::{Deserialize as _, Deserializer, de::Error as _};
-use serde_json::Value;
+use serde::{Deserialize, Deserializer, de::Error as _};
+use serde_json::{Value, json};
 
 const FIELD: &str = "deployment_number";
+const ACTUAL_DEFINITION: &str = "actual_definition";
 const SUFFIX: &str = " needs an edge of release 0.3.0 or later";
 
-/// Marks the object of an API, a shared policy group or the organisation. Nodes below feature level 7 cannot read it either.
+/// Marks the object of an API or a shared policy group. Nodes below feature level 7 cannot read it either.
 pub fn mark(object: &mut Value) {
     if let Some(number) = object[FIELD].as_u64() {
         object[FIELD] = format!("{number}{SUFFIX}").into();
     }
+}
+
+/// Makes older edges respond 503 in place of running the flows in the organisation's object.
+pub fn deny_on_older_edges(object: &mut Value) {
+    let message = format!("The configuration of the organisation{SUFFIX}");
+    let step = json!({"policy": "policy-interrupt", "enabled": true, "configuration": {"statusCode": 503, "errorKey": "EDGE_OUTDATED", "message": message}});
+    object[ACTUAL_DEFINITION] = definition(object).clone();
+    object["definition"] = json!({"name": "outdated", "flows": [{"request": [step]}]});
+}
+
+/// Returns the definition in a deployed object that edges of this release run; null if it has none.
+#[must_use]
+pub fn definition(object: &Value) -> &Value {
+    object
+        .get(ACTUAL_DEFINITION)
+        .unwrap_or(&object["definition"])
+}
+
+/// The organisation's object, with or without [`deny_on_older_edges`].
+#[derive(Deserialize)]
+pub(crate) struct EncodedOrganization {
+    pub(crate) id: String,
+    pub(crate) definition: Value,
+    pub(crate) actual_definition: Option<Value>,
+    #[serde(deserialize_with = "deployment_number")]
+    pub(crate) deployment_number: u64,
 }
 
 /// Returns whether an object has the [`mark`].
@@ -35,8 +65,6 @@ pub fn deployment_number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, render};
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{AssetKind, NoticeCode};
+use tidegate_model::{AssetKind, NoticeCode, edge_requirement};
 use tidegate_proto::{
     admin::v1::{ApplyResult, Notice},
     raft::v1::PeerEdge,
@@ -97,11 +97,8 @@ impl Profile {
         let object = query::object(state, &query::hash_of(&live.value.object_hash)?)?;
         let object = object.and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());
         let object = object.unwrap_or_default();
-        let definition = object.get("definition");
-        let Some(definition) = definition.filter(|definition| scan::is_http(definition)) else {
-            return Ok(None);
-        };
-        if object.get("started") == Some(&Value::Bool(false)) {
+        let definition = edge_requirement::definition(&object);
+        if !scan::is_http(definition) || object.get("started") == Some(&Value::Bool(false)) {
             return Ok(None);
         }
         let feature = scan::first_use(definition);

@@ -16,7 +16,7 @@ use tidegate_state::{AssetKind, EnvironmentId, Op, level};
 pub struct EdgeRequirements(pub Option<Arc<EdgeDirectory>>);
 
 impl EdgeRequirements {
-    /// An older edge that rejects the organisation's flows, and has no earlier version, serves all APIs without them.
+    /// Such flows of the organisation make an older edge deny every request.
     fn require_new_edges(&self, environment: &EnvironmentId, what: &str) -> Result<(), AdminError> {
         let mut older = self.0.iter().flat_map(|edges| {
             edges.filter_map_known(|edge| {
@@ -35,6 +35,12 @@ impl EdgeRequirements {
 impl WriteRule for EdgeRequirements {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
         for op in &mut write.prepared.ops {
+            let organization = match op {
+                Op::DeployAsset(op) if op.kind() == AssetKind::Organization => {
+                    Some(op.environment.clone())
+                }
+                _ => None,
+            };
             let bytes = match op {
                 Op::Deploy(op) => &mut op.object,
                 Op::DeployAsset(op) => &mut op.object,
@@ -49,13 +55,13 @@ impl WriteRule for EdgeRequirements {
             {
                 let what = format!("this configuration of {policy}");
                 check_level(write.state, &what, level::EDGE_REQUIREMENTS)?;
-                edge_requirement::mark(&mut object);
-                *bytes = to_bytes(&object)?;
-                if let Op::DeployAsset(op) = op
-                    && op.kind() == AssetKind::Organization
-                {
-                    self.require_new_edges(&op.environment, &what)?;
+                if let Some(environment) = &organization {
+                    self.require_new_edges(environment, &what)?;
+                    edge_requirement::deny_on_older_edges(&mut object);
+                } else {
+                    edge_requirement::mark(&mut object);
                 }
+                *bytes = to_bytes(&object)?;
             }
         }
         Ok(())

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::ErrorCode;
+use tidegate_model::{ErrorCode, edge_requirement};
 use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, query};
 
 use super::subject::Named;
@@ -59,12 +59,12 @@ pub fn require_not_withdrawn(
 
 /// Returns an object without what each deployment adds. A dictionary has nothing of that.
 fn content(object: &[u8]) -> Result<Value, AdminError> {
-    let mut object: Value = serde_json::from_slice(object)
+    let object: Value = serde_json::from_slice(object)
         .map_err(|error| AdminError::Internal(format!("a deployed object: {error}")))?;
-    Ok(object
-        .get_mut("definition")
-        .map(Value::take)
-        .unwrap_or(object))
+    Ok(match edge_requirement::definition(&object) {
+        Value::Null => object,
+        definition => definition.clone(),
+    })
 }
 
 /// The author of the writes and their events.
