@@ -3,6 +3,7 @@
 use std::{
     collections::HashSet,
     fmt, mem,
+    path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, SystemTime},
 };
@@ -143,6 +144,11 @@ impl Activation {
     /// Adds activations to the traces of their deployments.
     pub(crate) fn with_tracer(self, tracer: Option<Tracer>) -> Self {
         Self { tracer, ..self }
+    }
+
+    /// Sets the directory for the working chains of secrets. Call it before the first compilation.
+    pub(crate) fn record_chains_in(&self, directory: PathBuf) {
+        self.work().certificates.record_chains_in(directory);
     }
 
     /// Rejects the candidates with these hashes. Call it before the first compilation.

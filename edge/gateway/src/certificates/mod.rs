@@ -3,6 +3,7 @@
 
 mod error;
 mod key_pair;
+mod known_chains;
 mod object;
 mod reload;
 mod replacement;

@@ -2,7 +2,7 @@
 
 use std::{ops::Range, sync::Arc};
 
-use rustls::sign::CertifiedKey;
+use rustls_pki_types::CertificateDer;
 use tidegate_certificate::{CLOCK_SKEW_MS, Chain, ChainProblem, KeyPair};
 use tidegate_edge_transport::tls::{HostEntries, HostEntry};
 use tidegate_model::certificate::{CertificateObject, Material};
@@ -10,10 +10,11 @@ use tidegate_model::certificate::{CertificateObject, Material};
 use super::object::{LoadError, Loaded};
 use crate::certificate_expiry::Expiry;
 
-/// Returns what replaces `previous`, and the error to report.
+/// Returns what replaces `previous`, and the error to report. `known` is the last chain that worked, if it is recorded.
 pub(super) fn replace(
     object: &CertificateObject,
     previous: Loaded,
+    known: &[CertificateDer<'static>],
     new: Result<(KeyPair, Option<Expiry>), LoadError>,
     now_ms: u64,
 ) -> (Loaded, Option<LoadError>) {
@@ -31,13 +32,16 @@ pub(super) fn replace(
     let (expiry, error) = match new {
         Err(error) => (previous.expiry, Some(error)),
         Ok((pair, expiry)) => {
-            kept.retain(|(_, _, valid_ms)| valid_ms.contains(&now_ms));
-            let (valid_ms, problem) = check(
-                object,
-                &pair.certified,
-                kept.first().map(|(_, key, _)| &**key),
-                now_ms,
-            );
+            let chain = &pair.certified.cert;
+            kept.retain(|(_, key, valid_ms)| valid_ms.contains(&now_ms) && key.cert != *chain);
+            let replaced = kept.first().map_or(known, |(_, key, _)| &key.cert);
+            let (mut valid_ms, problem) = check(object, chain, replaced, now_ms);
+            // The shorter chain may work, so it takes over when the kept one ends.
+            if let (Some(ChainProblem::MissingUpperIssuer), Some((_, _, kept_ms))) =
+                (problem, kept.first())
+            {
+                valid_ms.start = kept_ms.end.saturating_sub(CLOCK_SKEW_MS);
+            }
             if problem.is_none() {
                 kept.clear();
             }
@@ -86,21 +90,24 @@ pub(super) fn replace(
 /// Returns when clients accept a chain, and why they do not now.
 fn check(
     object: &CertificateObject,
-    new: &CertifiedKey,
-    replaced: Option<&CertifiedKey>,
+    new: &[CertificateDer<'_>],
+    replaced: &[CertificateDer<'_>],
     now_ms: u64,
 ) -> (Range<u64>, Option<ChainProblem>) {
-    let Some(chain) = Chain::parse(&new.cert) else {
+    let Some(chain) = Chain::parse(new) else {
         return (Range::default(), None);
     };
-    let replaced = replaced.and_then(|key| Chain::parse(&key.cert));
+    let replaced = Chain::parse(replaced);
     let (validity, problem) = (chain.validity(), chain.problem(replaced.as_ref(), now_ms));
-    let fatal = problem.filter(|problem| problem.is_fatal());
+    // A stored chain has passed that check at its upload, or its authority has shortened it.
+    let fatal = problem.filter(|it| {
+        it.is_fatal() && (is_secret(object) || *it != ChainProblem::MissingUpperIssuer)
+    });
     if let Some(problem) = problem.filter(|_| fatal.is_none() && is_secret(object)) {
         tracing::warn!(certificate = object.name, %problem, "clients may reject a certificate");
     }
     match fatal {
-        None | Some(ChainProblem::NotYetValid) => (
+        None | Some(ChainProblem::NotYetValid | ChainProblem::MissingUpperIssuer) => (
             validity.starts_ms.saturating_sub(CLOCK_SKEW_MS)..validity.expires_ms,
             fatal,
         ),
@@ -123,6 +130,6 @@ fn challenge_apis(object: &CertificateObject) -> HostEntries {
         .collect()
 }
 
-fn is_secret(object: &CertificateObject) -> bool {
+pub(super) fn is_secret(object: &CertificateObject) -> bool {
     matches!(object.material, Material::Secret { .. })
 }

@@ -3,9 +3,11 @@
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     mem,
+    path::PathBuf,
     sync::Arc,
 };
 
+use tidegate_certificate::certificates;
 use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_secrets::Subscription;
 use tidegate_edge_transport::tls::{HostEntries, ManagedCertificates};
@@ -14,8 +16,9 @@ use tidegate_sync::edge::ObjectRejection;
 use tidegate_view::{TreeChange, VerifiedView, ViewTree, diff};
 
 use super::{
+    known_chains::KnownChains,
     object::{LoadError, Loaded, Loader},
-    replacement::replace,
+    replacement::{is_secret, replace},
 };
 use crate::{certificate_expiry::Expiry, node_state::NodeState};
 
@@ -34,9 +37,14 @@ pub(crate) struct ViewCertificates {
     rejected: BTreeMap<Key, LoadError>,
     /// Keeps the secrets of certificates current.
     subscriptions: HashMap<Key, Vec<Subscription>>,
+    known: KnownChains,
 }
 
 impl ViewCertificates {
+    pub(crate) fn record_chains_in(&mut self, directory: PathBuf) {
+        self.known = KnownChains(Some(directory));
+    }
+
     /// Loads the objects that differ in `view` or were rejected, and after a rotation those with secrets. Returns all rejections.
     pub(crate) fn stage(
         &mut self,
@@ -54,17 +62,16 @@ impl ViewCertificates {
         for key in keys {
             let mut subscriptions = Vec::new();
             let loaded = match view.get(key.0, &key.1) {
-                None => Ok(Loaded::default()),
+                None => {
+                    if key.0 == CERTIFICATE_KIND {
+                        self.known.set(&key.1, None);
+                    }
+                    Ok(Loaded::default())
+                }
                 Some(object) if key.0 == CHALLENGES_KIND => Loaded::challenges(object),
-                Some(object) => serde_json::from_slice(object).map_err(LoadError::from).map(
-                    |object: CertificateObject| {
-                        let new = loader.load(&object, &mut subscriptions);
-                        let (loaded, error) = replace(&object, self.previous(&key), new, now_ms());
-                        self.rejected
-                            .extend(error.map(|error| (key.clone(), error)));
-                        loaded
-                    },
-                ),
+                Some(object) => serde_json::from_slice(object)
+                    .map_err(LoadError::from)
+                    .map(|object| self.load(&key, &object, loader, &mut subscriptions)),
             };
             match subscriptions.is_empty() {
                 true => self.subscriptions.remove(&key),
@@ -87,6 +94,33 @@ impl ViewCertificates {
                     kept_deployment: None,
                 }),
         )
+    }
+
+    fn load(
+        &mut self,
+        key: &Key,
+        object: &CertificateObject,
+        loader: &Loader<'_>,
+        subscriptions: &mut Vec<Subscription>,
+    ) -> Loaded {
+        let new = loader.load(object, subscriptions);
+        let (chain, known) = match &new {
+            Ok((pair, _)) if is_secret(object) => (pair.chain_pem(), self.known.get(&key.1)),
+            _ => (String::new(), String::new()),
+        };
+        let (loaded, error) = replace(
+            object,
+            self.previous(key),
+            &certificates(&known),
+            new,
+            now_ms(),
+        );
+        if let Some(error) = error {
+            self.rejected.insert(key.clone(), error);
+        } else if chain != known {
+            self.known.set(&key.1, Some(&chain));
+        }
+        loaded
     }
 
     fn previous(&self, key: &Key) -> Loaded {

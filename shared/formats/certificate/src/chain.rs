@@ -33,6 +33,14 @@ pub enum ChainProblem {
     /// The intermediate that has issued the leaf has expired.
     #[error("the intermediate certificate has expired")]
     ExpiredIssuer,
+    /// The extensions of an issuer forbid what it has issued.
+    #[error("an issuer in the chain is not a certificate authority, or exceeds its path length")]
+    NotAnAuthority,
+    /// The path ends below an intermediate of the replaced chain. If that was a cross-signed root, newer clients need none.
+    #[error(
+        "the chain lacks an upper intermediate that the previous one has (if clients need none, append their root)"
+    )]
+    MissingUpperIssuer,
     /// The leaf is alone, which works if a private root has issued it.
     #[error("the chain lacks the issuer, so only clients that have it can connect")]
     LeafAlone,
@@ -42,7 +50,7 @@ pub enum ChainProblem {
 }
 
 impl ChainProblem {
-    /// Returns whether clients fail whichever roots they trust.
+    /// Returns whether a chain with it must not replace one that works.
     #[must_use]
     pub fn is_fatal(self) -> bool {
         !matches!(self, Self::LeafAlone | Self::BrokenPath)
@@ -134,8 +142,19 @@ impl<'a> Chain<'a> {
                 ChainProblem::ExpiredIssuer,
             ),
             (
+                self.issuers
+                    .iter()
+                    .zip(0..)
+                    .any(|(it, below)| !may_issue(it, below)),
+                ChainProblem::NotAnAuthority,
+            ),
+            (
                 validity_of(leaf).starts_ms > now_ms + CLOCK_SKEW_MS,
                 ChainProblem::NotYetValid,
+            ),
+            (
+                replaced.is_some_and(|replaced| self.ends_below(replaced, now_ms)),
+                ChainProblem::MissingUpperIssuer,
             ),
             (is_alone, ChainProblem::LeafAlone),
             (
@@ -153,8 +172,26 @@ impl<'a> Chain<'a> {
         let works = !replaced
             .problem(None, now_ms)
             .is_some_and(ChainProblem::is_fatal);
-        self.problem(Some(replaced), now_ms)
-            .filter(|problem| works && problem.is_fatal())
+        // A chain that may work is better than one that is about to expire.
+        let is_ending = replaced.validity().expires_ms <= now_ms + CLOCK_SKEW_MS;
+        self.problem(Some(replaced), now_ms).filter(|problem| {
+            works
+                && problem.is_fatal()
+                && !(is_ending && *problem == ChainProblem::MissingUpperIssuer)
+        })
+    }
+
+    /// Returns whether an intermediate of `other` continues the unexpired part of this path.
+    fn ends_below(&self, other: &Chain<'_>, now_ms: u64) -> bool {
+        let is_current = |it: &X509Certificate<'_>| validity_of(it).expires_ms > now_ms;
+        let top = self.issuers.iter().take_while(|it| is_current(it)).last();
+        top.is_some_and(|top| {
+            !is_root(top)
+                && other
+                    .issuers
+                    .iter()
+                    .any(|it| is_current(it) && !is_root(it) && is_named_issuer(it, top))
+        })
     }
 
     fn intermediate(&self) -> Option<&X509Certificate<'a>> {
@@ -182,6 +219,17 @@ pub(crate) fn validity_of(certificate: &X509Certificate<'_>) -> Validity {
 
 fn is_root(certificate: &X509Certificate<'_>) -> bool {
     is_named_issuer(certificate, certificate)
+}
+
+/// Returns whether a certificate may be an issuer with `below` intermediates under it. Old roots have no extensions.
+fn may_issue(issuer: &X509Certificate<'_>, below: u32) -> bool {
+    let constraints = issuer.basic_constraints().ok().flatten();
+    let usage = issuer.key_usage().ok().flatten();
+    usage.is_none_or(|it| it.value.key_cert_sign())
+        && constraints.map_or_else(
+            || is_root(issuer),
+            |it| it.value.ca && it.value.path_len_constraint.is_none_or(|max| below <= max),
+        )
 }
 
 /// Names are equal whatever their case and their ASN.1 string type (RFC 5280 §7.1).

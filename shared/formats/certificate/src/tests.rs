@@ -41,6 +41,7 @@ fn issue(name: &str, issuer: Option<&Issuer>, edit: fn(&mut rcgen::CertificatePa
     parameters
         .distinguished_name
         .push(rcgen::DnType::CommonName, name);
+    parameters.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
     edit(&mut parameters);
     match issuer {
         Some(issuer) => Issuer::signed_by(parameters, key, issuer).unwrap(),
@@ -95,5 +96,55 @@ fn a_problem_is_fatal_only_if_no_root_makes_the_chain_work() {
             .unwrap()
             .problem(Chain::parse(&replaced).as_ref(), NOW_MS);
         assert_eq!(found, *expected, "case {index}");
+    }
+}
+
+#[test]
+fn an_issuer_must_be_an_authority_for_its_path() {
+    let root = issue("root", None, |_| {});
+    let edits: [fn(&mut rcgen::CertificateParams); 4] = [
+        |it| it.is_ca = rcgen::IsCa::NoCa,
+        |it| it.is_ca = rcgen::IsCa::ExplicitNoCa,
+        |it| it.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Constrained(0)),
+        |it| it.key_usages = vec![rcgen::KeyUsagePurpose::DigitalSignature],
+    ];
+    for edit in edits {
+        let upper = issue("upper", Some(&root), edit);
+        let lower = issue("lower", Some(&upper), |_| {});
+        let chain = [issue("leaf", Some(&lower), |_| {}), lower, upper].map(|it| it.der().clone());
+        assert_eq!(
+            Chain::parse(&chain).unwrap().problem(None, NOW_MS),
+            Some(ChainProblem::NotAnAuthority)
+        );
+    }
+}
+
+#[test]
+fn a_shorter_chain_needs_a_root_until_the_longer_one_ends() {
+    let root = issue("root", None, |_| {});
+    let upper = issue("upper", Some(&root), |_| {});
+    let lower = issue("lower", Some(&upper), |_| {});
+    let mut parameters = rcgen::CertificateParams::default();
+    parameters
+        .distinguished_name
+        .push(rcgen::DnType::CommonName, "upper");
+    let upper_as_root = parameters.self_signed(upper.key()).unwrap().der().clone();
+    let full = [issue("leaf", Some(&lower), |_| {}), lower, upper, root].map(|it| it.der().clone());
+    let replaced = Chain::parse(&full).unwrap();
+    let missing = Some(ChainProblem::MissingUpperIssuer);
+    for (third, now_ms, expected) in [
+        (None, NOW_MS, missing),
+        (Some(&full[3]), NOW_MS, missing),
+        (Some(&full[2]), NOW_MS, None),
+        (Some(&upper_as_root), NOW_MS, None),
+        (None, replaced.validity().expires_ms - 1, None),
+    ] {
+        let chain = Vec::from_iter(full[..2].iter().chain(third).cloned());
+        assert_eq!(
+            Chain::parse(&chain)
+                .unwrap()
+                .regression_from(&replaced, now_ms),
+            expected
+        );
     }
 }
