@@ -63,9 +63,16 @@ fn may_reach(claim: &ListenerClaim, name: &str) -> bool {
 }
 
 /// Returns whether a listener that [`may_reach`] `name` has as much right to it as the listeners `own`.
-fn contests(claim: &ListenerClaim, name: &str, own: &[ListenerClaim]) -> bool {
+fn contests(
+    claim: &ListenerClaim,
+    name: &str,
+    own: &[ListenerClaim],
+    before: Option<&Certificate>,
+) -> bool {
     let words = |name: &str| format!("-{}-", name.replace('.', "-"));
     match &claim.host {
+        // The certificate already has the host, and only moves to other edges.
+        None if before.is_some_and(|before| before.hosts.iter().any(|host| host == name)) => false,
         // To an authority, a host belongs to the API that gets its challenges.
         None => {
             gets_challenges(claim)
@@ -82,20 +89,19 @@ fn contests(claim: &ListenerClaim, name: &str, own: &[ListenerClaim]) -> bool {
     }
 }
 
-/// Returns the hosts of a stored certificate that its team may keep in `spec`.
-fn granted(
-    state: &dyn StateReader,
-    put: &PutDocument,
-    spec: &Certificate,
-) -> Result<Vec<String>, AdminError> {
-    let before = CERTIFICATES
+/// Returns the manifest that `put` replaces.
+fn replaced(state: &dyn StateReader, put: &PutDocument) -> Result<Option<Certificate>, AdminError> {
+    CERTIFICATES
         .get(state, &put.environment, &put.record.id)?
         .map(|it| read_spec(&it.value))
-        .transpose()?;
-    Ok(before
+        .transpose()
+}
+
+/// Returns the hosts of a stored certificate that its team may keep in `spec`.
+fn granted<'a>(before: Option<&'a Certificate>, spec: &Certificate) -> &'a [String] {
+    before
         .filter(|before| before.tags == spec.tags)
-        .map(|before| before.hosts)
-        .unwrap_or_default())
+        .map_or(&[], |before| &before.hosts)
 }
 
 /// Returns the hosts for which edges must prefer any other certificate: those that a team has added while another team's API
@@ -105,8 +111,9 @@ pub(crate) fn fallback_hosts(
     put: &PutDocument,
     stored: &Stored,
 ) -> Result<Vec<String>, AdminError> {
+    let before = replaced(write.state, put)?;
     let (granted, mut hosts) = (
-        granted(write.state, put, &stored.spec)?,
+        granted(before.as_ref(), &stored.spec),
         stored.spec.hosts.clone(),
     );
     hosts.retain(|host| !granted.contains(host) || stored.progress.fallback_hosts.contains(host));
@@ -171,8 +178,8 @@ impl Check<'_> {
     /// host.
     fn certificate(&self, put: &PutDocument, notices: &mut Notices) -> Result<(), AdminError> {
         let (environment, record) = (&put.environment, &put.record);
-        let spec = read_spec(record)?;
-        let granted = granted(self.state, put, &spec)?;
+        let (spec, before) = (read_spec(record)?, replaced(self.state, put)?);
+        let granted = granted(before.as_ref(), &spec);
         let added = Vec::from_iter(spec.hosts.iter().filter(|host| !granted.contains(host)));
         let mut notify = |message| {
             notices.add(
@@ -214,8 +221,9 @@ impl Check<'_> {
         for claim in claims.filter(|claim| spec.api.as_deref() != Some(&claim.api_id)) {
             let named = spec.hosts.iter().find(|host| is_named_by(claim, host));
             let reached = || added.iter().copied().filter(|host| may_reach(claim, host));
-            let contested = named
-                .or_else(|| reached().find(|host| !can_fall_back || contests(claim, host, &own)));
+            let is_lost =
+                |host: &str| !can_fall_back || contests(claim, host, &own, before.as_ref());
+            let contested = named.or_else(|| reached().find(|host| is_lost(host)));
             let Some(host) = contested.or_else(|| reached().next()) else {
                 continue;
             };

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use tidegate_control_admin_apis::{claims::claims_of, isolation::RouteIndex};
-use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule};
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, paging};
 use tidegate_model::{
-    Kind, Notice, NoticeCode,
+    Kind, Notice, NoticeCode, TagSelector,
     certificate::{Certificate, covers},
     tags::fold,
 };
@@ -71,9 +71,7 @@ struct Check<'a> {
 impl Check<'_> {
     fn deployment(&self, op: &Deploy) -> Result<Vec<String>, AdminError> {
         let (environment, mut messages) = (&op.environment, Vec::new());
-        if op.tags.is_empty()
-            || (self.written.is_empty() && !has_certificates(self.state, environment)?)
-        {
+        if self.written.is_empty() && !has_certificates(self.state, environment)? {
             return Ok(messages);
         }
         let claims = claims_of(&parse_object(op)?.definition);
@@ -125,7 +123,7 @@ impl Check<'_> {
         Ok(messages)
     }
 
-    /// Returns the warning if `host` has certificates after the write, and none of them has one of an API's `tags`.
+    /// Returns the warning if `host` has certificates after the write, and an API's `tags` select edges that get none.
     fn uncovered(
         &self,
         environment: &EnvironmentId,
@@ -149,6 +147,39 @@ impl Check<'_> {
         let missing = tags
             .iter()
             .find(|tag| !all.is_empty() && !covered.contains(&fold(tag)));
-        Ok(missing.map(|tag| format!("the API at {host} has the tag {tag}, but its certificate does not: handshakes fail on edges that have only this tag")))
+        if let Some(tag) = missing {
+            return Ok(Some(format!(
+                "the API at {host} has the tag {tag}, but its certificate does not: handshakes fail on edges that have only this tag"
+            )));
+        }
+        // Only a further tag can exclude a certificate from an edge of the API.
+        let tags = BTreeSet::from_iter(tags.iter().map(|tag| fold(tag)));
+        if covered.is_subset(&tags) {
+            return Ok(None);
+        }
+        let excluding = self.selectors(environment)?.into_iter().find(|edge| {
+            edge.accepts(&tags)
+                && !all
+                    .iter()
+                    .any(|spec| edge.accepts(&spec.tags.iter().cloned().collect()))
+        });
+        Ok(excluding.map(|edge| format!("edges with the tags {edge} get the API at {host}, but exclude its certificate: handshakes fail on them")))
+    }
+
+    /// Returns the tags of the environment's edges.
+    fn selectors(&self, environment: &EnvironmentId) -> Result<Vec<TagSelector>, AdminError> {
+        let mut selectors = Vec::new();
+        paging::for_each(
+            |after| query::views(self.state, after, query::PAGE_MAX),
+            |found| {
+                let view = found.value;
+                if view.environment == *environment {
+                    let mut tags = view.inclusions;
+                    tags.extend(view.exclusions.iter().map(|tag| format!("!{tag}")));
+                    selectors.extend(TagSelector::parse(&tags).ok());
+                }
+            },
+        )?;
+        Ok(selectors)
     }
 }

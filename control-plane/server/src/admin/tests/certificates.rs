@@ -1,10 +1,10 @@
 //! Who may store which certificate, and what edges then get.
 
 use serde_json::{Value, json};
-use tidegate_control_admin_core::lookup;
+use tidegate_control_admin_core::{PreparedWrite, lookup};
 use tidegate_model::{Kind, certificate::CERTIFICATE_KIND};
 use tidegate_proto::admin::v1::ApplyRequest;
-use tidegate_state::{Collection as _, query};
+use tidegate_state::{Collection as _, op::RegisterView, query};
 
 use super::{
     cluster::{ADMIN, Cluster, ENV, api, manifest, members, with},
@@ -334,4 +334,44 @@ fn tags_that_separate_an_api_from_its_certificate_get_a_warning() {
         ["certificate-tags"]
     );
     assert!(codes(cluster.deploy("ada", &at("asia"))).is_empty());
+}
+
+#[test]
+fn a_tag_that_edges_of_the_api_exclude_gets_a_warning() {
+    let (mut cluster, mut write) = (teams("a.test/a"), PreparedWrite::default());
+    let view = RegisterView {
+        environment: ENV.clone(),
+        view_id: format!("{ENV}/!internal"),
+        inclusions: Vec::new(),
+        exclusions: vec!["internal".into()],
+    };
+    write.ops.push(view.into());
+    cluster.commit(ADMIN, write).unwrap();
+    for (manifest, tags, is_warned) in [
+        (uploaded("a", "a.test"), json!(["eu"]), false),
+        (uploaded("a", "a.test"), json!(["eu", "Internal"]), true),
+        (api("a", "a.test/a"), json!(["internal"]), false),
+        (api("a", "a.test/a"), json!(["eu"]), true),
+        (api("a", "a.test/a"), json!([]), true),
+    ] {
+        let found = codes(cluster.deploy("ada", &[with(manifest, "spec.tags", tags.clone())]));
+        assert_eq!(
+            found == ["certificate-tags"],
+            is_warned,
+            "{tags}: {found:?}"
+        );
+    }
+}
+
+#[test]
+fn an_api_without_a_host_keeps_no_team_from_changing_its_tags() {
+    let mut cluster = teams("/a");
+    cluster.deploy("bob", &[uploaded("b", "b.test")]).unwrap();
+    cluster.deploy("ada", &[api("a", "/.well-known")]).unwrap();
+    let moved = with(uploaded("b", "b.test"), "spec.tags", json!(["eu"]));
+    assert_eq!(codes(cluster.deploy("bob", &[moved])), ["host-shared"]);
+    assert_eq!(
+        field(&cluster, "b-tls", "fallback_hosts"),
+        json!(["b.test"])
+    );
 }

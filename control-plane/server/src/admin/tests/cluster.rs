@@ -174,7 +174,7 @@ impl Cluster {
         Ok(results)
     }
 
-    fn commit(&mut self, actor: &str, write: PreparedWrite) -> Result<(), AdminError> {
+    pub(super) fn commit(&mut self, actor: &str, write: PreparedWrite) -> Result<(), AdminError> {
         let txn = Txn {
             preconditions: write.preconditions,
             ops: write.ops,
