@@ -82,13 +82,22 @@ fn open_store(args: &CertificateUpload, store: &[u8]) -> Result<[String; 2], Fai
             ));
         }
         // Without a MAC, a wrong password looks like damage.
-        Err(_) if args.password_stdin => open(Some(&password::existing(true)?)),
+        Err(error) if args.password_stdin => {
+            match password::existing(true).map(|it| open(Some(&it))) {
+                // The store needs no password, so the first error is the cause.
+                Err(_) | Ok(Err(StoreError::Pkcs12Password)) => Err(error),
+                Ok(opened) => opened,
+            }
+        }
         opened => opened,
     };
     let found = opened.map_err(|error| match error {
         StoreError::Pkcs12(cause) => failed(&format!(
             "it is not in PEM, and not a PKCS#12 store that Tidegate can read ({cause})"
         )),
+        StoreError::Missing { alias: None, .. } => {
+            failed("the key store has no private key: export it again with its key")
+        }
         other => failed(&other.to_string()),
     })?;
     if found.chain.is_empty() {

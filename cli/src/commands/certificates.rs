@@ -94,7 +94,11 @@ async fn upload(global: &Global, args: CertificateUpload) -> Result<(), Failure>
             "replace a certificate that is renewed by ACME, and delete its ACME settings",
         )?;
     }
-    CLIENT.store_fields(global, resource, &fields).await
+    let stored = CLIENT.store_fields(global, resource, &fields).await;
+    // The generated document has the same name as its field.
+    stored.map_err(|failure| {
+        failure.map_message(|text| text.replace("certificate: certificate: ", "certificate: "))
+    })
 }
 
 async fn renew(global: &Global, order: CertificateOrder) -> Result<(), Failure> {
@@ -145,6 +149,7 @@ async fn revoke(
             .map_err(|failure| {
                 failure.map_message(|cause| format!("the certificate is revoked, but {cause}"))
             })?;
+        output::note("its replacement is issued");
     } else {
         output::note(
             "edges serve the revoked certificate until its replacement is issued: tidegate certificate list",

@@ -12,7 +12,7 @@ use super::{
     uploaded::upload,
 };
 use crate::{
-    definitions::TIDEGATE,
+    definitions::{TIDEGATE, keyless},
     edges::fixtures::{bundle, finding},
     extra_node::{ExtraNode, free_port, restore},
 };
@@ -24,7 +24,7 @@ struct Chains {
     root: String,
     good: String,
     /// With a part of their problem's message.
-    bad: [(String, &'static str); 4],
+    bad: [(String, &'static str); 6],
 }
 
 fn issue(name: &str, issuer: Option<&Issuer>, last_year: i32) -> anyhow::Result<Issuer> {
@@ -42,8 +42,10 @@ fn issue(name: &str, issuer: Option<&Issuer>, last_year: i32) -> anyhow::Result<
 
 fn chains() -> anyhow::Result<Chains> {
     let root = issue("root", None, 2200)?;
+    let upper = issue("upper", Some(&root), 2200)?;
+    let server = issue("server.test", Some(&root), 2200)?;
     let (ca, old) = (
-        issue("ca", Some(&root), 2200)?,
+        issue("ca", Some(&upper), 2200)?,
         issue("old", Some(&root), 2020)?,
     );
     let leaf = |issuer, last_year| {
@@ -51,7 +53,7 @@ fn chains() -> anyhow::Result<Chains> {
     };
     Ok(Chains {
         root: root.pem(),
-        good: leaf(&ca, 2100)? + &ca.pem(),
+        good: leaf(&ca, 2100)? + &ca.pem() + &upper.pem(),
         bad: [
             (leaf(&ca, 2101)? + &root.pem(), "wrong intermediate"),
             (leaf(&ca, 2101)?, "lacks its intermediate"),
@@ -60,6 +62,11 @@ fn chains() -> anyhow::Result<Chains> {
                 leaf(&old, 2101)? + &old.pem(),
                 "intermediate certificate has expired",
             ),
+            (
+                leaf(&server, 2101)? + &server.pem(),
+                "not a certificate authority",
+            ),
+            (leaf(&ca, 2101)? + &ca.pem(), "lacks an upper intermediate"),
         ],
     })
 }
@@ -72,7 +79,10 @@ fn a_broken_upload_is_reported_and_displaces_no_working_chain() -> anyhow::Resul
         let error = upload(&system, &system.write("bad.pem", chain)?, &[])
             .unwrap_err()
             .to_string();
-        assert!(error.contains(problem), "{error}");
+        assert!(
+            error.contains(problem) && !error.contains("certificate: certificate"),
+            "{error}"
+        );
     }
     // It expires later than the working one.
     let file = system.write("bad.pem", &chains.bad[0].0)?;
@@ -106,6 +116,47 @@ fn a_broken_upload_is_reported_and_displaces_no_working_chain() -> anyhow::Resul
     Ok(())
 }
 
+/// Returns the settings file of an edge that can read `tls.pem` as a secret.
+fn edge_config(system: &System) -> anyhow::Result<String> {
+    let provider = format!(
+        "[[secret-providers]]\ntype = 'file'\ndirectory = '{}'\npoll-interval = '1s'\nallow = [{{paths = ['tls.pem'], certificates = true}}]",
+        system.data_dir().display()
+    );
+    system.write("edge.toml", &provider)
+}
+
+fn apply_secret(system: &System) -> anyhow::Result<()> {
+    let spec = json!({"hosts": ["eu.shop.test"], "certificate": "secret://file/tls.pem", "key": "secret://file/tls.pem"});
+    apply(system, "Certificate", "shop", &spec).map(drop)
+}
+
+#[test]
+fn a_restarted_edge_reports_that_its_secret_has_lost_an_intermediate() -> anyhow::Result<()> {
+    let (system, chains) = (
+        System::start(TIDEGATE, &["--no-sample", "--edges", "0"])?,
+        chains()?,
+    );
+    system.write("tls.pem", &chains.good)?;
+    apply_secret(&system)?;
+    let settings = ["--https=127.0.0.1:0", "--config", &edge_config(&system)?];
+    let edge = system.add_edge("one", &bundle(&system, "one", &[])?, &settings)?;
+    Client::wait(edge.of("https")?, "eu.shop.test", &chains.root)?;
+    for (chain, problem) in [&chains.bad[1], &chains.bad[5]] {
+        let stopped = system.kill("one")?;
+        system.write("tls.pem", chain)?;
+        system.restart(&stopped)?;
+        eventually(problem, TEST_TIMEOUT, || {
+            Ok(system.ok(&["certificate", "list"])?.contains(problem))
+        })?;
+    }
+    // The report outlasts the next view.
+    let api = system.write("api.yaml", &keyless("Any", "/any", system.upstream()?))?;
+    system.ok(&["apply", "-f", &api, "--deploy", "--wait"])?;
+    wait_for_state(&system, "shop", "invalid")?;
+    system.write("tls.pem", &chains.good)?;
+    wait_for_state(&system, "shop", "external").map(drop)
+}
+
 #[test]
 fn an_edge_keeps_a_working_chain_when_its_secret_or_its_file_breaks() -> anyhow::Result<()> {
     let (system, chains) = (
@@ -113,10 +164,6 @@ fn an_edge_keeps_a_working_chain_when_its_secret_or_its_file_breaks() -> anyhow:
         chains()?,
     );
     let file = system.write("tls.pem", &chains.good)?;
-    let provider = format!(
-        "[[secret-providers]]\ntype = 'file'\ndirectory = '{}'\npoll-interval = '1s'\nallow = [{{paths = ['tls.pem'], certificates = true}}]",
-        system.data_dir().display()
-    );
     let start = |name: &str, settings: &[&str]| {
         system
             .add_edge(
@@ -127,25 +174,18 @@ fn an_edge_keeps_a_working_chain_when_its_secret_or_its_file_breaks() -> anyhow:
             .of("https")
     };
     let edges = [
-        start(
-            "secrets",
-            &["--config", &system.write("edge.toml", &provider)?],
-        )?,
+        start("secrets", &["--config", &edge_config(&system)?])?,
         start(
             "files",
             &["--tags=files", "--tls-cert", &file, "--tls-key", &file],
         )?,
     ];
-    let spec = json!({"hosts": ["eu.shop.test"], "certificate": "secret://file/tls.pem", "key": "secret://file/tls.pem"});
-    apply(&system, "Certificate", "shop", &spec)?;
+    apply_secret(&system)?;
     Client::wait(edges[0], "eu.shop.test", &chains.root)?;
     for (chain, problem) in &chains.bad {
         fs::rename(system.write("next.pem", chain)?, &file)?;
         eventually(problem, TEST_TIMEOUT, || {
-            Ok(system
-                .json(&["edges", "describe", "secrets"])?
-                .to_string()
-                .contains(problem)
+            Ok(system.ok(&["certificate", "list"])?.contains(problem)
                 && fs::read_to_string(system.data_dir().join("logs/files.log"))?.contains(problem))
         })?;
         for edge in edges {
@@ -198,6 +238,7 @@ fn a_pfx_file_is_uploaded_with_its_chain() -> anyhow::Result<()> {
     for line in [
         "pkcs12 -export -in shop.pem -out shop.pfx -passout pass:secret",
         "pkcs12 -export -in shop.pem -out old.pfx -passout pass: -keypbe PBE-SHA1-3DES -certpbe PBE-SHA1-3DES -macalg sha1",
+        "pkcs12 -export -in shop.pem -out public.pfx -passout pass: -nokeys",
         "base64 -in shop.pfx -out shop.txt",
     ] {
         output(
@@ -213,6 +254,14 @@ fn a_pfx_file_is_uploaded_with_its_chain() -> anyhow::Result<()> {
         ("shop.pfx --password-stdin", "other", 1, "wrong password"),
         ("shop.pfx", "", 1, "--password-stdin"),
         ("input --key input", "no certificate", 1, "not in PEM"),
+        ("public.pfx", "", 1, "has no private key"),
+        ("public.pfx --password-stdin", "\n", 1, "has no private key"),
+        (
+            "public.pfx --password-stdin",
+            "any",
+            1,
+            "has no private key",
+        ),
         ("shop.pem", "", 2, "--key"),
     ] {
         let mut command = system.command(&["certificate", "upload", "shop", "--cert"]);

@@ -237,11 +237,9 @@ fn a_certificate_is_renewed_and_revoked_on_request() -> anyhow::Result<()> {
         assert!(error.contains(expected), "{error}");
     }
     wait_for_state(&system, "shop", "revoked")?;
+    assert!(finding(&system, "CERTIFICATE_REVOKED")?.is_some());
     drop(authority);
-    assert!(
-        system
-            .fails(&["certificate", "revoke", "shop"])?
-            .contains("not confirmed")
-    );
+    let error = system.fails(&["certificate", "revoke", "shop"])?;
+    assert!(error.contains("not confirmed"), "{error}");
     Ok(())
 }

@@ -41,7 +41,7 @@ export function Component(): ReactNode {
             ]}
           />
           {status.chainProblem && (
-            <Alert color="red" title="Clients may reject the chain">
+            <Alert color="red" title="Handshakes may fail">
               {status.chainProblem}
             </Alert>
           )}

@@ -8,7 +8,7 @@ const STATES = {
   ordering: ["pending", "Ordering"],
   expiring: ["warning", "Expires soon"],
   failing: ["error", "Order fails"],
-  invalid: ["error", "Invalid chain"],
+  invalid: ["error", "Invalid"],
   revoked: ["error", "Revoked"],
   expired: ["error", "Expired"],
 } satisfies Record<string, [Tone, string]>;

@@ -20,6 +20,7 @@ use tidegate_model::{
     certificate::{CERTIFICATE, Certificate, Source},
     document::PlainKind,
 };
+use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_sealing::is_sealed;
 use tidegate_state::{
     Collection as _, DocumentRecord, EnvironmentId, ReadError, ResourceKind, StateReader, key,
@@ -30,7 +31,7 @@ use crate::{
     hosts::host_key,
     rights::Owner,
     secrets,
-    status::{Status, chain_problem},
+    status::{Status, chain_problem, rejection},
     stored::{CERTIFICATES, Stored},
     upload,
 };
@@ -183,13 +184,21 @@ impl PlainHooks for Certificates {
             .then(|| document.to_string()))
     }
 
+    fn reaches_edges(&self) -> bool {
+        true
+    }
+
     fn status(
         &self,
         viewer: Viewer<'_>,
         record: &DocumentRecord,
+        edges: &[PeerEdge],
     ) -> Result<Option<Value>, AdminError> {
         let stored = Stored::with_manifest(viewer.state, viewer.environment, record)?;
-        Ok(Some(json!(Status::of(stored, now_ms()))))
+        let rejection = rejection(viewer.state, &stored.reference, edges)?;
+        Ok(Some(json!(
+            Status::of(stored, now_ms()).with_rejection(rejection)
+        )))
     }
 }
 

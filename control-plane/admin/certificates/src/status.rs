@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 use tidegate_certificate::{Chain, ChainProblem, certificates};
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::certificate::Source;
-use tidegate_state::{EnvironmentId, StateReader};
+use tidegate_control_distribution::edges::{ObjectStatus, object_status};
+use tidegate_model::certificate::{CERTIFICATE_KIND, Source};
+use tidegate_proto::raft::v1::PeerEdge;
+use tidegate_state::{EnvironmentId, StateReader, query};
 
 use crate::{
     progress::Replacement,
@@ -24,7 +26,7 @@ pub enum State {
     Failing,
     /// It is ordered for the first time, for a changed manifest, or on request.
     Ordering,
-    /// Clients cannot verify its chain.
+    /// Clients cannot verify its chain, or an edge rejects it.
     Invalid,
     Expiring,
     /// Only edges can read it, and they report its problems.
@@ -54,7 +56,7 @@ pub struct Status {
     pub failures: u32,
     /// The cause of the last of them.
     pub error: Option<String>,
-    /// Why clients reject its chain, or may.
+    /// Why an edge rejects it, or why clients may reject its chain.
     pub chain_problem: Option<String>,
 }
 
@@ -64,6 +66,16 @@ impl Status {
             .chain()
             .and_then(|(chain, _)| chain_problem(chain, now_ms));
         Self::new(stored, problem, now_ms)
+    }
+
+    pub(crate) fn with_rejection(mut self, rejection: Option<String>) -> Self {
+        if rejection.is_some()
+            && matches!(self.state, State::Expiring | State::External | State::Valid)
+        {
+            self.state = State::Invalid;
+        }
+        self.chain_problem = rejection.or(self.chain_problem);
+        self
     }
 
     fn new(stored: Stored, problem: Option<ChainProblem>, now_ms: u64) -> Self {
@@ -105,6 +117,30 @@ impl Status {
             expires_ms,
         }
     }
+}
+
+/// Returns the first of `edges` by name that rejects the current version of a certificate, with its cause.
+pub(crate) fn rejection(
+    state: &dyn StateReader,
+    CertificateRef { environment, id }: &CertificateRef,
+    edges: &[PeerEdge],
+) -> Result<Option<String>, AdminError> {
+    let Some(live) = query::live(state, environment, CERTIFICATE_KIND, id)? else {
+        return Ok(None);
+    };
+    let causes =
+        edges
+            .iter()
+            .filter_map(|edge| match object_status(edge, &live.value.object_hash) {
+                ObjectStatus::Rejected(Some(nack)) if !nack.message.is_empty() => {
+                    Some((&edge.edge_id, nack.message.as_str()))
+                }
+                ObjectStatus::Rejected(_) => Some((&edge.edge_id, "rejected among many objects")),
+                ObjectStatus::Accepted | ObjectStatus::Pending => None,
+            });
+    Ok(causes
+        .min()
+        .map(|(edge, cause)| format!("edge {edge}: {cause}")))
 }
 
 pub(crate) fn chain_problem(pem: &str, now_ms: u64) -> Option<ChainProblem> {

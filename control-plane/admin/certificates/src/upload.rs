@@ -29,19 +29,13 @@ pub(crate) fn store(
     let (chain, validity, now_ms) = (pair.chain_pem(), pair.validity, now_ms());
     // A pipeline that applies the same files must not fail on the day of the expiry.
     let is_new = before.is_none_or(|before| before["certificate"] != chain);
-    let invalid = |found, expected| Err(Violation::new("certificate", found, expected).into());
+    let invalid = |expected| Err(AdminError::field("certificate", expected));
     if is_new && validity.expires_ms <= now_ms {
-        return invalid("one that has expired", "a certificate that is valid now");
+        return invalid("a certificate that is valid now, but this one has expired");
     } else if is_new && validity.starts_ms > now_ms + CLOCK_SKEW_MS {
-        return invalid(
-            "one that is not valid yet",
-            "a certificate that is valid now",
-        );
+        return invalid("a certificate that is valid now, but this one is not valid yet");
     } else if pair.names.is_empty() {
-        return invalid(
-            "one without DNS names",
-            "a certificate with subject alternative names",
-        );
+        return invalid("a certificate with DNS names among its subject alternative names");
     }
     if let Some(host) = hosts.iter().find(|host| !pair.covers(host)) {
         return Err(Violation::new(

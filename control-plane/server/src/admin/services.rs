@@ -114,9 +114,10 @@ pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes 
     };
 
     let mut routes = RoutesBuilder::default();
+    let resources = ResourceService(store.clone(), Arc::clone(&parts.edges));
     let scores = ScoreService::new(store.clone(), scorer, tasks.clone());
     routes
-        .add_service(ResourceServiceServer::new(ResourceService(store.clone())))
+        .add_service(ResourceServiceServer::new(resources))
         .add_service(WatchServiceServer::new(WatchService::new(
             store.clone(),
             calls.clone(),

@@ -1,4 +1,4 @@
-//! Finds the resources of the kind `Certificate` that expire, have an invalid chain, cannot be ordered, or reach no edge.
+//! Finds the resources of the kind `Certificate` that expire, are revoked, have an invalid chain, cannot be ordered, or reach no edge.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,7 @@ const REPLACE: &str =
 pub(super) fn check(
     state: &dyn StateReader,
     edges: &[PeerEdge],
-) -> Result<[Vec<Finding>; 5], AdminError> {
+) -> Result<[Vec<Finding>; 6], AdminError> {
     let views = BTreeSet::from_iter(edges.iter().map(|edge| (&edge.environment, &edge.tags)));
     let is_served = |it: &Status| {
         views.iter().any(|(environment, tags)| {
@@ -55,6 +55,13 @@ pub(super) fn check(
             Severity::Error,
             FindingCode::CertificateExpired,
             "have expired",
+            REPLACE,
+        ),
+        found(
+            &|it| it.state == State::Revoked,
+            Severity::Error,
+            FindingCode::CertificateRevoked,
+            "are revoked and still served",
             REPLACE,
         ),
         found(

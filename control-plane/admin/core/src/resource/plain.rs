@@ -8,6 +8,7 @@ use tidegate_model::{
     document::{PlainDocument, PlainKind, managed_by, set_manager},
     kind::Storage,
 };
+use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_sealing::SealingKey;
 use tidegate_state::{DocumentRecord, Documents, EnvironmentId, Resource, StateReader};
 
@@ -103,11 +104,18 @@ pub trait PlainHooks: KindRules {
         Ok(Some(String::from_utf8_lossy(&record.document).into_owned()))
     }
 
-    /// Returns what the cluster knows about a resource besides its document.
+    /// Returns whether edges load resources of this kind, and so can reject them.
+    fn reaches_edges(&self) -> bool {
+        false
+    }
+
+    /// Returns what the cluster knows about a resource besides its document. If the kind [reaches edges](Self::reaches_edges),
+    /// it gets those of the environment that reject any object.
     fn status(
         &self,
         _viewer: Viewer<'_>,
         _record: &DocumentRecord,
+        _edges: &[PeerEdge],
     ) -> Result<Option<Value>, AdminError> {
         Ok(None)
     }

@@ -1,11 +1,17 @@
 //! The `ResourceService` handlers, for every plain kind.
 
+use std::sync::Arc;
+
 use serde_json::Value;
 use tidegate_control_access::Principal;
+use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::ErrorCode;
-use tidegate_proto::admin::v1::{
-    self as proto, DeleteResourceRequest, DeleteResourceResponse, GetResourceRequest,
-    ListResourcesRequest, ListResourcesResponse, resource_service_server,
+use tidegate_proto::{
+    admin::v1::{
+        self as proto, DeleteResourceRequest, DeleteResourceResponse, GetResourceRequest,
+        ListResourcesRequest, ListResourcesResponse, resource_service_server,
+    },
+    raft::v1::PeerEdge,
 };
 use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Resource, StateReader};
 use tonic::{Request, Response, Status};
@@ -27,7 +33,23 @@ const BATCH: usize = 8;
 
 /// Serves `tidegate.admin.v1.ResourceService`.
 #[derive(Debug)]
-pub struct ResourceService(pub Store);
+pub struct ResourceService(pub Store, pub Arc<EdgeDirectory>);
+
+impl ResourceService {
+    async fn rejecting_edges(&self, kind: Plain, environment: &EnvironmentId) -> Vec<PeerEdge> {
+        if !kind.0.reaches_edges() {
+            return Vec::new();
+        }
+        self.1
+            .filter_map(|edge| {
+                (edge.connected
+                    && edge.environment == environment.as_str()
+                    && !edge.nacks.is_empty())
+                .then(|| edge.clone())
+            })
+            .await
+    }
+}
 
 #[tonic::async_trait]
 impl resource_service_server::ResourceService for ResourceService {
@@ -42,11 +64,12 @@ impl resource_service_server::ResourceService for ResourceService {
             &body.kind,
             &body.resource,
         )?;
+        let edges = self.rejecting_edges(named.kind, &named.environment).await;
         let read = self.0.read_as(
             &call,
             move |state, principal, _revision| match find_implicit(state, &named)? {
                 Some(found) => Ok(found),
-                None => Ok(find_readable(state, principal, &named)?.1),
+                None => Ok(find_readable(state, principal, &named, &edges)?.1),
             },
         );
         Ok(Response::new(read.await?))
@@ -66,6 +89,7 @@ impl resource_service_server::ResourceService for ResourceService {
             &body.page_token,
             &[kind.name(), &environment],
         )?;
+        let edges = self.rejecting_edges(kind, &environment).await;
         let work = move |state: &dyn StateReader, principal: &Principal<'_>, revision| {
             lookup::environment(state, &environment)?;
             let implicit = kind
@@ -89,7 +113,7 @@ impl resource_service_server::ResourceService for ResourceService {
                     left.min(BATCH),
                 )?;
                 for stored in &found.items {
-                    resources.extend(render(viewer, kind, stored)?);
+                    resources.extend(render(viewer, kind, stored, &edges)?);
                 }
                 after = found.next;
                 left = after.as_ref().map_or(0, |_| left.saturating_sub(BATCH));
@@ -128,7 +152,7 @@ impl resource_service_server::ResourceService for ResourceService {
                 &mut write,
                 &named.environment,
                 named.kind,
-                &find_readable(state, principal, &named)?.0,
+                &find_readable(state, principal, &named, &[])?.0,
             )?;
             Ok(write)
         };
@@ -193,6 +217,7 @@ fn find_readable(
     state: &dyn StateReader,
     principal: &Principal<'_>,
     named: &ResourceRef<Plain>,
+    edges: &[PeerEdge],
 ) -> Result<(Resource<DocumentRecord>, proto::Resource), AdminError> {
     let viewer = Viewer {
         state,
@@ -201,7 +226,7 @@ fn find_readable(
         is_list: false,
     };
     let stored = named.find(state)?;
-    match render(viewer, named.kind, &stored)? {
+    match render(viewer, named.kind, &stored, edges)? {
         Some(rendered) => Ok((stored, rendered)),
         None => Err(AdminError::not_found(named.kind.name(), &named.name)),
     }
@@ -211,6 +236,7 @@ fn render(
     viewer: Viewer<'_>,
     kind: Plain,
     stored: &Resource<DocumentRecord>,
+    edges: &[PeerEdge],
 ) -> Result<Option<proto::Resource>, AdminError> {
     let record = &stored.value;
     let Some(document) = kind.0.view(viewer, record)? else {
@@ -219,7 +245,7 @@ fn render(
     Ok(Some(proto::Resource {
         status: kind
             .0
-            .status(viewer, record)?
+            .status(viewer, record, edges)?
             .map(|status| status.to_string())
             .unwrap_or_default(),
         id: record.id.clone(),
