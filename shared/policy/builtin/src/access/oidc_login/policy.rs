@@ -250,14 +250,16 @@ impl LoginStep {
             }
             Refresh::Elsewhere => visit.repeat(Vec::new()),
             // A browser follows no redirect of a WebSocket.
-            Refresh::Done(session) if exchange.request.headers.find(&UPGRADE).is_some() => {
-                for cookie in session.store(&visit)? {
+            Refresh::Done(session, cookies)
+                if exchange.request.headers.find(&UPGRADE).is_some() =>
+            {
+                for cookie in cookies {
                     exchange.response.headers.append(SET_COOKIE, cookie);
                 }
                 self.admit(session, exchange)
             }
             // The browser gets the new token at once, however long the endpoint takes.
-            Refresh::Done(session) => visit.repeat(session.store(&visit)?),
+            Refresh::Done(_, cookies) => visit.repeat(cookies),
         }
     }
 

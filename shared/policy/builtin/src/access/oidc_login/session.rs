@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use http::{HeaderValue, StatusCode};
+use http::{
+    HeaderValue, StatusCode,
+    header::{CACHE_CONTROL, SET_COOKIE},
+};
 use serde::{Deserialize, Serialize};
 use tidegate_policy::{Failure, LimitRequest, Mode, Unreachable, Window};
 
@@ -24,8 +27,11 @@ const REFRESH_LOCK_MS: u64 = 8000;
 /// How long other requests wait before they are repeated. Browsers follow 20 redirects, which must outlast the lock.
 const REFRESH_WAIT: Duration = Duration::from_millis(500);
 
+/// How long requests fail after a failed refresh. Those that have waited for it return within this time.
+const REFRESH_BACKOFF_MS: u64 = 2000;
+
 /// The content of the cookie. Edges of later releases must be able to read it.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Session {
     pub(super) subject: String,
     pub(super) id_token: String,
@@ -35,11 +41,15 @@ pub(super) struct Session {
     started_ms: u64,
     /// When the provider must be asked again.
     expires_ms: u64,
+    /// When a failed refresh may be repeated.
+    #[serde(default)]
+    retry_ms: u64,
 }
 
 /// The result of a session refresh.
 pub(super) enum Refresh {
-    Done(Session),
+    /// It has the new session, and the cookies that store it.
+    Done(Session, Vec<HeaderValue>),
     /// Another request of the browser is refreshing the session.
     Elsewhere,
     /// The user must log in again. It has the cause, unless the session has simply ended.
@@ -55,6 +65,7 @@ impl Session {
             refresh_token: None,
             started_ms: visit.now_ms,
             expires_ms: 0,
+            retry_ms: 0,
         }
     }
 
@@ -113,13 +124,37 @@ impl Session {
     /// A provider that rotates refresh tokens ends the session if one is used twice. So the requests of a browser, on all
     /// edges, compete for a limit of one, and the others are repeated when the browser has the winner's cookie.
     pub(super) async fn refresh(self, visit: &Visit<'_>) -> Result<Refresh, Box<Failure>> {
-        let (step, Some(token)) = (visit.step, self.refresh_token.as_deref()) else {
+        let Some(token) = self.refresh_token.as_deref() else {
             return Ok(Refresh::Rejected(None));
         };
+        if visit.now_ms < self.retry_ms {
+            return Err(unavailable("the last refresh of the session has failed"));
+        }
         if !self.lock(token, visit).await {
             visit.services.tasks.sleep(REFRESH_WAIT).await;
             return Ok(Refresh::Elsewhere);
         }
+        let result = self.redeem(token, visit).await;
+        result.map_err(|failure| self.postpone(failure, visit))
+    }
+
+    /// Records a failed refresh in the cookie, so that the browser's requests do not wait for the lock, on any edge.
+    fn postpone(mut self, mut failure: Box<Failure>, visit: &Visit<'_>) -> Box<Failure> {
+        self.retry_ms = visit.services.time_and_random.now_ms() + REFRESH_BACKOFF_MS;
+        // Another expiry gives the next attempt a lock of its own.
+        self.expires_ms = self.expires_ms.saturating_sub(1);
+        let cookies = self.store(visit).unwrap_or_default();
+        failure
+            .headers
+            .extend(cookies.into_iter().map(|cookie| (SET_COOKIE, cookie)));
+        failure
+            .headers
+            .push((CACHE_CONTROL, HeaderValue::from_static("no-store")));
+        failure
+    }
+
+    async fn redeem(&self, token: &str, visit: &Visit<'_>) -> Result<Refresh, Box<Failure>> {
+        let step = visit.step;
         let tokens = match visit
             .tokens(&[("grant_type", "refresh_token"), ("refresh_token", token)])
             .await
@@ -139,7 +174,9 @@ impl Session {
                 return Ok(Refresh::Rejected(Some(cause.to_owned())));
             }
         }
-        Ok(Refresh::Done(self.with(tokens, visit)))
+        let session = self.clone().with(tokens, visit);
+        let cookies = session.store(visit)?;
+        Ok(Refresh::Done(session, cookies))
     }
 
     async fn lock(&self, token: &str, visit: &Visit<'_>) -> bool {
@@ -150,6 +187,7 @@ impl Session {
         ));
         let shared = LimitRequest {
             key: &format!("oidc-refresh:{id}"),
+            secret: None,
             tenant: &visit.exchange.api.id,
             limit: 1,
             window: Window::Millis(REFRESH_LOCK_MS),

@@ -136,7 +136,10 @@ impl Browser {
         let (status, headers) =
             match block_on(chain.run(Phase::Request, &mut exchange, &self.services)) {
                 Outcome::Respond(response) => (response.status.as_u16(), response.headers),
-                Outcome::Fail(failure) => (failure.status.as_u16(), http::HeaderMap::new()),
+                Outcome::Fail(failure) => (
+                    failure.status.as_u16(),
+                    http::HeaderMap::from_iter(failure.headers),
+                ),
                 _ => (0, exchange.response.headers.clone().into_map()),
             };
         for cookie in headers.get_all("set-cookie") {
@@ -329,6 +332,20 @@ fn a_rejected_refresh_ends_the_session_and_an_outage_does_not() {
 }
 
 #[test]
+fn a_failed_refresh_gives_503_until_the_next_attempt() {
+    let mut browser = Browser::logged_in();
+    browser.wait(60);
+    browser.provider.reply.replace((500, json!({})));
+    for calls in [2, 3] {
+        assert_eq!([(); 3].map(|()| browser.get("/shop/a").status), [503; 3]);
+        assert_eq!(browser.provider.forms.borrow().len(), calls);
+        browser.wait(2);
+    }
+    browser.issue("second", &json!({}));
+    assert_eq!([(); 2].map(|()| browser.get("/shop/a").status), [307, 0]);
+}
+
+#[test]
 fn a_long_session_is_split_and_leaves_no_part_behind() {
     let mut browser = Browser::new();
     let callback = browser.start(&"a".repeat(7000), json!({}));
@@ -346,7 +363,7 @@ fn a_long_session_is_split_and_leaves_no_part_behind() {
     );
     browser.wait(60);
     browser.issue(&"a".repeat(20_000), &json!({}));
-    assert_eq!(browser.get("/shop/a").status, 503);
+    assert_eq!([(); 2].map(|()| browser.get("/shop/a").status), [503; 2]);
 }
 
 #[test]
