@@ -25,7 +25,6 @@ pub mod h1;
 mod interim;
 pub mod io;
 pub mod message;
-pub mod proxy_headers;
 pub mod proxy_protocol;
 pub mod runtime;
 pub mod server;

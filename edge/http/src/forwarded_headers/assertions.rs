@@ -1,7 +1,6 @@
 //! Removes the headers that only a trusted proxy may send.
 
-use tidegate_edge_transport::proxy_headers::is_proxy_assertion;
-use tidegate_policy::Headers;
+use tidegate_policy::{Headers, is_proxy_assertion};
 
 use super::lookalikes::owned;
 

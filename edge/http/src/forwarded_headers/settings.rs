@@ -3,11 +3,8 @@
 use std::{net::IpAddr, str::FromStr};
 
 use http::{HeaderName, HeaderValue};
-use tidegate_edge_transport::{
-    proxy_headers::is_proxy_assertion,
-    trusted_proxies::{ForwardingError, TrustedProxies},
-};
-use tidegate_policy::{Headers, are_lookalike_names};
+use tidegate_edge_transport::trusted_proxies::{ForwardingError, TrustedProxies};
+use tidegate_policy::{Headers, are_lookalike_names, is_proxy_assertion};
 
 use super::{assertions, client, fields::ForwardedField, lookalikes};
 

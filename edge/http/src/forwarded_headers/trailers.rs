@@ -10,10 +10,9 @@ use http::HeaderName;
 use http_body::{Body as _, Frame, SizeHint};
 use tidegate_edge_transport::{
     body::{Body, BodyError},
-    proxy_headers::is_proxy_assertion,
     upstream::UpstreamVersion,
 };
-use tidegate_policy::{Headers, TrailerRules, are_lookalike_names};
+use tidegate_policy::{Headers, TrailerRules, are_lookalike_names, is_proxy_assertion};
 
 /// Removes the trailers that repeat one of `headers`, that `rules` forbid or that only a proxy may send. A body whose
 /// trailers cannot reach the upstream is returned as it is.

@@ -4,13 +4,12 @@ use std::ops::Range;
 
 use bytes::Bytes;
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
-use tidegate_policy::{FieldKind, FieldLine, Headers};
+use tidegate_policy::{FieldKind, FieldLine, Headers, is_proxy_assertion};
 
 use super::{
     HeadError,
     bytes_class::{field_value_length, is_host, is_token, token_length, usual_name_length},
 };
-use crate::proxy_headers::is_proxy_assertion;
 
 /// Largest value of `Content-Length` accepted; leaves room to add without overflow.
 const CONTENT_LENGTH_MAX: u64 = i64::MAX as u64;

@@ -3,6 +3,7 @@
 //! A value of the wrong type is a violation unless it can be coerced without changing its meaning.
 //! Unknown fields are kept and reported as notices, so that newer definitions stay deployable.
 //! An object lists those of Gravitee's fields that would protect the API in `x-not-enforced`.
+//! Its `x-instead` maps the authentication settings of other products to its own.
 
 use std::borrow::Cow;
 
@@ -97,8 +98,14 @@ pub(crate) fn unknown_security_settings(
             path,
             0,
             &mut |path, setting, object| {
-                if object["properties"].get(setting.name).is_none() {
-                    found.extend(unknown_security_setting(path, setting.name, setting.value));
+                if object["properties"].get(setting.name).is_none()
+                    && let Some(mut violation) =
+                        unknown_security_setting(path, setting.name, setting.value)
+                {
+                    if let Some(equivalent) = object["x-instead"][setting.name].as_str() {
+                        equivalent.clone_into(&mut violation.expected);
+                    }
+                    found.push(violation);
                 }
             },
         );

@@ -43,8 +43,9 @@ pub use declaration::{ApiTypes, BodyUse, CallerUse, Declaration, Protection};
 pub use exchange::{
     AiCall, Attributes, BodyLimit, Content, ErrorInfo, Exchange, ExchangeRequest, ExchangeResponse,
     FailedConditions, FieldKind, FieldLine, Headers, Invoker, McpCall, MockResponse, PathParameter,
-    Principal, Query, QueryParameter, RequestPath, Responder, TlsInfo, TokenBudget, TrailerRules,
-    alternative_interpretations, are_lookalike_names, cookies, escape_query, is_unusual_name,
+    Principal, Query, QueryParameter, ReplacedMessage, RequestPath, Responder, TlsInfo,
+    TokenBudget, TrailerRules, alternative_interpretations, are_lookalike_names, cookies,
+    escape_query, is_proxy_assertion, is_unusual_name,
 };
 pub use future::BoxFuture;
 pub use geolocation::{Geolocator, Location};

@@ -61,10 +61,9 @@ fn find(value: &Value, is_keyless: bool) -> Option<String> {
 fn of_step(step: &Value, is_keyless: bool) -> Option<String> {
     let policy = tidegate_policies::find(text(step, "policy")?)?;
     let is_protective = policy.declaration().protection.is_protective();
-    match policy
-        .check(&step["configuration"], &Placement::default())
-        .caller
-    {
+    let report = policy.check(&step["configuration"], &Placement::default());
+    match report.caller {
+        _ if report.sends_client_address => Some(policy.name().to_owned()),
         CallerUse::UsesAddress => Some(policy.name().to_owned()),
         CallerUse::NeedsSubscription | CallerUse::UsesSubscription
             if is_keyless && is_protective =>
@@ -119,6 +118,26 @@ mod tests {
             (json!({"flows": flows(by_key), "plans": [keyless()]}), None),
         ] {
             assert_eq!(first_use(&definition).as_deref(), expected, "{definition}");
+        }
+    }
+
+    #[test]
+    fn detects_a_service_that_gets_an_unverified_address() {
+        for (protocol, header, is_found) in [
+            ("grpc", "Cookie", true),
+            ("http", "X-Real-IP", true),
+            ("http", "X-Forwarded-*", true),
+            ("http", "X-*", true),
+            ("http", "Cookie", false),
+            ("forward-auth", "X-Real-IP", false),
+        ] {
+            let configuration = json!({"protocol": protocol, "http": {"allowedHeaders": [header]}});
+            let step = json!({"policy": "external-auth", "configuration": configuration});
+            assert_eq!(
+                first_use(&json!({"steps": [step]})).is_some(),
+                is_found,
+                "{step}"
+            );
         }
     }
 

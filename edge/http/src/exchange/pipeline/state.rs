@@ -86,6 +86,7 @@ impl<'s> RequestPipeline<'s> {
             let certificate = gateway.context.certificate_header.as_ref();
             info.unusual_names = forwarding.remove_lookalikes(&mut parts.headers, certificate);
         }
+        info.peer_address = peer;
         info.is_from_trusted_proxy = forwarding.is_trusted_proxy(peer);
         info.local_address = connection.local;
         info.timestamp_ms = arrival.timestamp_ms;

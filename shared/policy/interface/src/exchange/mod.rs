@@ -15,6 +15,7 @@ mod mcp_message;
 mod method;
 mod path;
 mod path_interpretations;
+mod proxy_headers;
 mod query;
 mod removal;
 mod request;
@@ -25,7 +26,7 @@ mod streaming;
 #[cfg(test)]
 mod tests;
 
-pub use ai::{AiCall, McpCall, TokenBudget};
+pub use ai::{AiCall, McpCall, ReplacedMessage, TokenBudget};
 pub use attributes::Attributes;
 pub(crate) use attributes::without_prefix;
 pub use caller::Principal;
@@ -38,6 +39,7 @@ pub use headers::Headers;
 pub use lines::FieldLine;
 pub use path::RequestPath;
 pub use path_interpretations::alternative_interpretations;
+pub use proxy_headers::is_proxy_assertion;
 pub use query::{Query, QueryParameter, escape_query};
 pub use removal::TrailerRules;
 pub use request::{BodyLimit, ExchangeRequest, PathParameter, TlsInfo};

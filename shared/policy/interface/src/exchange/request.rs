@@ -46,6 +46,8 @@ pub struct ExchangeRequest {
     pub trailer_rules: Option<Box<TrailerRules>>,
     /// Address of the client, from `X-Forwarded-For` where that is trusted.
     pub remote_address: IpAddr,
+    /// Address of the HTTP connection's peer, which no header changes.
+    pub peer_address: IpAddr,
     /// Whether the request came from a trusted proxy, whose claims about the client are accepted.
     pub is_from_trusted_proxy: bool,
     /// Address the request arrived at.
@@ -89,6 +91,7 @@ impl ExchangeRequest {
             unusual_names: Vec::new(),
             trailer_rules: None,
             remote_address: IpAddr::from([127, 0, 0, 1]),
+            peer_address: IpAddr::from([127, 0, 0, 1]),
             is_from_trusted_proxy: false,
             local_address: SocketAddr::from(([127, 0, 0, 1], 0)),
             timestamp_ms: 0,

@@ -1,9 +1,11 @@
 //! The request that a service decides on, and the headers in which proxies describe it.
 
+use std::net::IpAddr;
+
 use bytes::Bytes;
 use http::{HeaderName, Method};
 use tidegate_model::validate::without_port;
-use tidegate_policy::ExchangeRequest;
+use tidegate_policy::{ExchangeRequest, is_proxy_assertion};
 
 /// What one call describes.
 pub(super) struct CheckedRequest<'r> {
@@ -13,9 +15,22 @@ pub(super) struct CheckedRequest<'r> {
     /// The path with the query.
     pub(super) target: String,
     pub(super) body: Option<&'r Bytes>,
+    /// The client's address.
+    pub(super) address: IpAddr,
 }
 
 impl CheckedRequest<'_> {
+    /// Returns the values of a header, without those that an untrusted peer has sent as if it were a proxy.
+    pub(super) fn values<'a>(&'a self, name: &'a HeaderName) -> impl Iterator<Item = &'a [u8]> {
+        let headers = &self.request.headers;
+        let untrusted =
+            match !self.request.is_from_trusted_proxy && is_proxy_assertion(name.as_ref()) {
+                true => headers.received(name).count(),
+                false => 0,
+            };
+        headers.find_all(name).skip(untrusted)
+    }
+
     /// Returns the edge's value of a header that describes the request, in any spelling. A service must never get the
     /// client's, with which it would decide on another request. Returns `None` for a part of the URL that an earlier step has set.
     pub(super) fn description(&self, name: &HeaderName) -> Option<String> {
@@ -23,7 +38,7 @@ impl CheckedRequest<'_> {
         let is_from_step =
             request.headers.find(name).is_some() && request.headers.received(name).next().is_none();
         let (scheme, host) = (request.client_scheme(), request.host());
-        let address = request.remote_address.to_canonical();
+        let address = self.address.to_canonical();
         let by_scheme = |secure, plain| if scheme == "https" { secure } else { plain };
         let name = name
             .as_str()
@@ -63,6 +78,9 @@ impl CheckedRequest<'_> {
                 format!("for=\"[{address}]\";host={host:?};proto={scheme}")
             }
             (_, "forwarded") => format!("for={address};host={host:?};proto={scheme}"),
+            (_, "x-envoy-auth-partial-body") => false.to_string(),
+            // The body may have been decompressed.
+            (_, "content-length") => self.body?.len().to_string(),
             _ => return None,
         })
     }

@@ -2,7 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
+use serde_json::{Value, json};
 
+use super::header_names::prefix;
 use crate::configuration::null_as_default;
 use crate::support::environment::{EnvironmentFields, Field};
 
@@ -17,6 +19,7 @@ use crate::support::environment::{EnvironmentFields, Field};
         {"http.allowedResponseHeaders": "HTTP: headers that the service sets"},
     ],
 }))]
+#[schemars(extend("x-instead" = traefik_options()))]
 pub struct ExternalAuthConfig {
     /// How the service is called. Default `http`.
     #[schemars(extend("default" = "http"))]
@@ -63,6 +66,7 @@ pub enum AuthProtocol {
 /// The settings for HTTP.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
+#[schemars(extend("x-instead" = traefik_options()))]
 pub struct HttpAuthConfig {
     /// A prefix for the path of the request.
     #[schemars(extend("x-applies" = {"unless": "../protocol", "values": ["grpc", "forward-auth"]}))]
@@ -103,12 +107,44 @@ pub struct ForwardBody {
     pub max_size: Option<u32>,
 }
 
+/// The options of Traefik's `forwardAuth`, with their equivalents.
+fn traefik_options() -> Value {
+    json!({
+        "authRequestHeaders": "http.allowedHeaders",
+        "authResponseHeaders": "http.allowedResponseHeaders",
+        "authResponseHeadersRegex": "http.allowedResponseHeaders",
+    })
+}
+
 impl ExternalAuthConfig {
+    /// Returns the entries of all lists of headers, each after the path of its list.
+    pub(super) fn listed_headers(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let (http, grpc) = (&self.http, &self.grpc);
+        [
+            ("http.allowedHeaders", &http.allowed_headers),
+            (
+                "http.allowedResponseHeaders",
+                &http.allowed_response_headers,
+            ),
+            ("http.allowedClientHeaders", &http.allowed_client_headers),
+            ("grpc.allowedHeaders", &grpc.allowed_headers),
+            (
+                "grpc.allowedResponseHeaders",
+                &grpc.allowed_response_headers,
+            ),
+        ]
+        .into_iter()
+        .flat_map(|(path, list)| list.iter().flatten().map(move |entry| (path, entry.trim())))
+    }
+
     pub(super) fn has_new_setting(&self) -> bool {
         self.protocol == Some(AuthProtocol::ForwardAuth)
             || self.http.allowed_statuses.is_some()
             || self.http.allowed_client_headers.is_some()
             || self.http.sign_in_url.is_some()
+            || self
+                .listed_headers()
+                .any(|(_, entry)| prefix(entry).is_some())
             || self.has_expressions()
     }
 }

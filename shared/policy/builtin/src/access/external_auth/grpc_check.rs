@@ -17,35 +17,29 @@ use super::{
         Address, AttributeContext, CheckRequest, CheckResponse, HeaderValueOption, HttpRequest,
         OkResponse, Peer, Request, SocketAddress, Timestamp,
     },
+    header_names::is_listed,
 };
 
 pub(super) const METHOD_PATH: &str = "/envoy.service.auth.v3.Authorization/Check";
 
+fn is_allowed(allowed: &[HeaderName], name: &HeaderName) -> bool {
+    allowed.is_empty() || is_listed(allowed, name)
+}
+
 /// Returns the headers `allowed`, or all if there are none.
 fn sent_headers(allowed: &[HeaderName], checked: &CheckedRequest<'_>) -> BTreeMap<String, String> {
-    let request = checked.request;
-    let mut headers = BTreeMap::<String, String>::new();
-    for (name, value) in request
-        .headers
-        .iter()
-        .filter(|(name, _)| allowed.is_empty() || allowed.contains(name))
-    {
-        let value = String::from_utf8_lossy(value.as_bytes());
-        let separator = if name == COOKIE { "; " } else { "," };
-        let entry = headers.entry(name.as_str().to_owned());
-        entry
-            .and_modify(|joined| joined.extend([separator, &value]))
-            .or_insert_with(|| value.into_owned());
-    }
-    let present = request.headers.keys().filter(|_| allowed.is_empty());
-    for name in present.chain(allowed) {
-        headers.extend(
-            checked
-                .description(name)
-                .map(|value| (name.to_string(), value)),
-        );
-    }
-    headers
+    let present = checked.request.headers.keys();
+    let names = present
+        .filter(|name| is_allowed(allowed, name))
+        .chain(allowed);
+    let header = |name: &HeaderName| {
+        let value = checked.description(name).or_else(|| {
+            let values = Vec::from_iter(checked.values(name).map(String::from_utf8_lossy));
+            (!values.is_empty()).then(|| values.join(if name == COOKIE { "; " } else { "," }))
+        });
+        Some((name.to_string(), value?))
+    };
+    names.filter_map(header).collect()
 }
 
 /// Builds the call. It has the headers `allowed`, or all if there are none.
@@ -96,7 +90,7 @@ pub(super) fn request(
         nanos: request.timestamp_ms % 1000 * 1_000_000,
     };
     let attributes = AttributeContext {
-        source: peer((request.remote_address, 0).into()),
+        source: peer((checked.address, 0).into()),
         destination: peer(request.local_address),
         request: Request { time, http },
     };
@@ -192,11 +186,7 @@ fn allowing(ok: OkResponse, allowed: &[HeaderName]) -> Result<Decision, String> 
         .headers
         .iter()
         .filter_map(|option| option.header.key.parse::<HeaderName>().ok())
-        .filter(|name| {
-            !(allowed.is_empty()
-                || allowed.contains(name)
-                || [AUTHORIZATION, COOKIE].contains(name))
-        });
+        .filter(|name| !(is_allowed(allowed, name) || [AUTHORIZATION, COOKIE].contains(name)));
     let removed = ok
         .headers_to_remove
         .iter()
@@ -230,7 +220,7 @@ fn header_map(
         else {
             return Err(invalid());
         };
-        if allowed.is_empty() || allowed.contains(&name) {
+        if is_allowed(allowed, &name) {
             headers
                 .try_append(name, value)
                 .map_err(|_too_many| invalid())?;

@@ -3,12 +3,13 @@
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Method, Uri, header::HOST};
 
-use super::checked_request::CheckedRequest;
+use super::{checked_request::CheckedRequest, header_names::expanded};
 use crate::support::outbound::absolute;
 
 /// What services for Traefik's `forwardAuth` and for nginx's `auth_request` read.
-pub(super) const FORWARD_AUTH_HEADERS: [&str; 12] = [
+pub(super) const FORWARD_AUTH_HEADERS: [&str; 13] = [
     "accept",
+    "authorization",
     "cookie",
     "x-forwarded-for",
     "x-forwarded-host",
@@ -50,13 +51,13 @@ pub(super) fn described(
 ) -> Result<http::Request<Bytes>, String> {
     let mut call = http::Request::new(checked.body.cloned().unwrap_or_default());
     *call.uri_mut() = url;
-    for name in sent {
+    for name in &expanded(sent, &checked.request.headers) {
         if let Some(text) = checked.description(name) {
             call.headers_mut()
                 .insert(name, value(name, text.as_bytes())?);
             continue;
         }
-        for bytes in checked.request.headers.find_all(name) {
+        for bytes in checked.values(name) {
             call.headers_mut().append(name, value(name, bytes)?);
         }
     }

@@ -11,7 +11,7 @@ use tidegate_policy::{ConfigError, ExchangeRequest, Response};
 use super::{
     config::{AuthProtocol, ExternalAuthConfig},
     decision::{Changes, Decision},
-    header_names::header_names,
+    header_names::{header_names, is_listed},
 };
 use crate::support::{navigation::is_navigation, outbound::absolute};
 
@@ -98,7 +98,7 @@ impl ResponseRules {
 }
 
 fn selected(headers: &HeaderMap, names: &[HeaderName]) -> HeaderMap {
-    let named = headers.iter().filter(|(name, _)| names.contains(name));
+    let named = headers.iter().filter(|(name, _)| is_listed(names, name));
     named
         .map(|(name, value)| (name.clone(), value.clone()))
         .collect()

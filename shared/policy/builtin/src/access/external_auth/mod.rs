@@ -14,6 +14,7 @@ mod query;
 mod service;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
 pub use config::{AuthProtocol, ExternalAuthConfig, ForwardBody, GrpcAuthConfig, HttpAuthConfig};
 pub use policy::ExternalAuth;

@@ -19,10 +19,11 @@ use super::{
     config::ExternalAuthConfig,
     decision::{Decision, remove_header},
     grpc_check,
-    header_names::header_names,
+    header_names::{expanded, header_names, is_listed, prefix},
     http_check,
     principal::principal,
     service::Service,
+    warnings,
 };
 use crate::support::{environment_step::per_environment, outbound::trusted_certificates};
 
@@ -46,8 +47,10 @@ impl PolicyKind for ExternalAuth {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] =
-        &[Check::NewSetting(ExternalAuthConfig::has_new_setting)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::NewSetting(ExternalAuthConfig::has_new_setting),
+        Check::Placement(warnings::check),
+    ];
     type Config = ExternalAuthConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -93,6 +96,8 @@ impl ExternalAuth {
                 .filter(|name| !owned.contains(name));
             owned.extend(name);
         }
+        let sent = header_names(sent, &format!("{section}.allowedHeaders"))?;
+        let body_bytes_max = config.forward_body.max_size.unwrap_or(0) as usize;
         let step = AuthStep {
             options: Arc::new(CallOptions {
                 connect_timeout: Duration::from_millis(timeout_ms),
@@ -103,11 +108,11 @@ impl ExternalAuth {
                 tolerates_duplicates: true,
                 ..CallOptions::default()
             }),
-            sent: service.sent_headers(header_names(sent, &format!("{section}.allowedHeaders"))?),
+            sent: service.sent_headers(sent, body_bytes_max > 0),
             service,
             owned,
             may_set_any,
-            body_bytes_max: config.forward_body.max_size.unwrap_or(0) as usize,
+            body_bytes_max,
         };
         let needs = Requirements {
             request_content: step.body_bytes_max > 0,
@@ -132,7 +137,7 @@ struct AuthStep {
 
 impl AuthStep {
     fn is_sent(&self, name: &HeaderName) -> bool {
-        self.sent.is_empty() || self.sent.contains(name)
+        self.sent.is_empty() || is_listed(&self.sent, name)
     }
 
     /// Returns the body to send, or why the request cannot be checked.
@@ -187,6 +192,14 @@ impl AuthStep {
                 None => request.path.raw().to_owned(),
             },
             body: self.body(request)?,
+            // `http` and `grpc` follow the edge's default. Behind an unlisted proxy, their services would otherwise see
+            // its private address for every client.
+            address: match self.service {
+                Service::ForwardAuth { .. } if !request.is_from_trusted_proxy => {
+                    request.peer_address
+                }
+                _ => request.remote_address,
+            },
         };
         let decision = self.call(&checked, services).await?;
         if let (Decision::Allow(_), Some(method)) = (&decision, &overridden) {
@@ -237,11 +250,20 @@ impl AsyncPolicy for AuthStep {
         services: &'a Services,
     ) -> Progress<'a> {
         Progress::waiting(async move {
+            let owned = expanded(&self.owned, &exchange.request.headers);
+            // The names of trailers are not known yet.
+            if self
+                .owned
+                .iter()
+                .any(|name| prefix(name.as_str()).is_some())
+            {
+                exchange.request.restrict_trailers(&[]);
+            }
             // The service could take a forged header for one of its own, but it may replace the credentials that it reads.
             let is_read = |name: &HeaderName| {
                 [AUTHORIZATION, COOKIE].contains(name) || self.sent.contains(name)
             };
-            for name in self.owned.iter().filter(|name| !is_read(name)) {
+            for name in owned.iter().filter(|name| !is_read(name)) {
                 remove_header(&mut exchange.request, name);
             }
             let decided = self.decide(exchange, services).await;
@@ -254,7 +276,7 @@ impl AsyncPolicy for AuthStep {
                 exchange.identify(caller);
             }
             match decided {
-                Ok(decision) => decision.apply(&self.owned, exchange),
+                Ok(decision) => decision.apply(&owned, exchange),
                 Err(failure) => Outcome::Fail(failure),
             }
         })

@@ -1,6 +1,9 @@
 //! The address and the protocol of a service.
 
-use http::{HeaderName, Uri, header::AUTHORIZATION};
+use http::{
+    HeaderName, Uri,
+    header::{AUTHORIZATION, CONTENT_TYPE},
+};
 use tidegate_policy::ConfigError;
 
 use super::{
@@ -76,23 +79,23 @@ impl Service {
         Ok(Self::Http { base, rules })
     }
 
-    /// Adds the headers that its protocol always sends to the configured ones.
-    pub(super) fn sent_headers(&self, mut names: Vec<HeaderName>) -> Vec<HeaderName> {
-        let always: &[&'static str] = match self {
-            Self::Grpc { .. } => return names,
-            Self::Http { .. } => &[],
-            Self::ForwardAuth { .. } => &FORWARD_AUTH_HEADERS,
+    /// Adds the headers that its protocol always sends, and the type of a body, to the configured ones.
+    pub(super) fn sent_headers(
+        &self,
+        mut names: Vec<HeaderName>,
+        sends_body: bool,
+    ) -> Vec<HeaderName> {
+        let mut always = match self {
+            Self::Grpc { .. } if names.is_empty() => return names,
+            Self::Grpc { .. } => Vec::new(),
+            Self::Http { .. } => vec![AUTHORIZATION],
+            Self::ForwardAuth { .. } => FORWARD_AUTH_HEADERS.map(HeaderName::from_static).to_vec(),
         };
-        for name in always
-            .iter()
-            .copied()
-            .map(HeaderName::from_static)
-            .chain([AUTHORIZATION])
-        {
-            if !names.contains(&name) {
-                names.push(name);
-            }
+        if sends_body {
+            always.push(CONTENT_TYPE);
         }
+        always.retain(|name| !names.contains(name));
+        names.extend(always);
         names
     }
 }

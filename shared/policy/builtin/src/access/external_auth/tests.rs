@@ -4,15 +4,19 @@ use bytes::Bytes;
 use http::Method;
 use prost::Message as _;
 use serde_json::{Value, json};
-use tidegate_policy::{CallError, Exchange, ExchangeRequest, Outcome, Phase, Query, Services};
+use tidegate_policy::{
+    CallError, Exchange, ExchangeRequest, Outcome, Phase, Placement, Query, Services,
+};
 
 use super::{
     decision::Decision,
     ext_authz::{CheckResponse, Code, DeniedResponse, HeaderValueOption, KeyValue, OkResponse},
     grpc_check,
 };
-use crate::testing::{
-    compile_error, example, exchange, failure, fakes::FakeHttp, run_with, services,
+use crate::{
+    configuration::unknown_security_settings,
+    registry::find,
+    testing::{compile_error, example, exchange, failure, fakes::FakeHttp, run_with, services},
 };
 
 fn check(configuration: &Value, http: &Rc<FakeHttp>, exchange: &mut Exchange) -> Outcome {
@@ -343,6 +347,7 @@ fn the_edge_writes_the_headers_that_describe_the_request() {
         ("x-forwarded-method", "GET"),
         ("x-forwarded-host", "shop.test"),
         ("x-forwarded-port", "80"),
+        ("x-envoy-auth-partial-body", "false"),
         ("x-real-ip", "127.0.0.1"),
         ("forwarded", "for=127.0.0.1;host=\"shop.test\";proto=http"),
     ];
@@ -386,16 +391,21 @@ fn an_allowed_status_passes_with_the_headers_for_the_client() {
 fn only_a_navigation_is_sent_to_sign_in() {
     let http = FakeHttp::responding(401, &[], "");
     let configuration = json!({"target": "http://auth", "http": {"signInUrl": "/in"}});
-    for (mode, expected) in [
-        ("navigate", Some("/in?rd=%2Fshop%2Fitems%3Fpage%3D2")),
-        ("cors", None),
+    let sign_in = Some("/in?rd=%2Fshop%2Fitems%3Fpage%3D2");
+    for (name, value, expected) in [
+        ("sec-fetch-mode", "navigate", sign_in),
+        ("sec-fetch-mode", "cors", None),
+        ("accept", "text/html,*/*;q=0.8", sign_in),
+        ("accept", "*/*", sign_in),
+        ("accept", "application/json", None),
+        ("accept", "application/json, text/plain, */*", None),
+        ("x-requested-with", "XMLHttpRequest", None),
+        ("x-requested-with", "org.example.app", sign_in),
     ] {
-        let Outcome::Respond(response) = check(
-            &configuration,
-            &http,
-            &mut with_headers(&[("sec-fetch-mode", mode)]),
-        ) else {
-            panic!("{mode} gets no response");
+        let Outcome::Respond(response) =
+            check(&configuration, &http, &mut with_headers(&[(name, value)]))
+        else {
+            panic!("{value} gets no response");
         };
         assert_eq!(
             response
@@ -432,4 +442,130 @@ fn a_path_that_an_earlier_step_describes_reaches_the_service() {
         http.calls()[0].request.headers()["x-forwarded-uri"],
         "/items"
     );
+}
+
+#[test]
+fn a_prefix_stands_for_its_headers_in_every_http_list() {
+    let http = FakeHttp::responding(200, &[("x-auth-role", "reader"), ("x-show-a", "1")], "");
+    let lists = json!({"allowedHeaders": ["X-*"], "allowedResponseHeaders": ["X-Auth-*"], "allowedClientHeaders": ["X-Show-*"]});
+    let configuration = json!({"target": "http://auth", "http": lists});
+    let mut exchange = with_headers(&[
+        ("x-auth-user", "root"),
+        ("x_auth_id", "0"),
+        ("x-author", "ada"),
+    ]);
+    exchange.request.has_unsized_body = true;
+    assert!(check(&configuration, &http, &mut exchange).is_continue());
+    let mut call = http.calls().remove(0).request;
+    call.headers_mut().remove("host");
+    assert_eq!(lines(call.headers()), ["x-author: ada", "x-tenant: acme"]);
+    assert_eq!(
+        lines(&exchange.request.headers),
+        ["x-auth-role: reader", "x-author: ada", "x-tenant: acme"]
+    );
+    assert_eq!(lines(&exchange.response.headers), ["x-show-a: 1"]);
+    let trailers = exchange.request.trailer_rules.as_ref().unwrap();
+    assert!(trailers.forbid(&"x-auth-email".parse().unwrap()));
+}
+
+#[test]
+fn a_prefix_stands_for_its_headers_in_every_grpc_list() {
+    let http = FakeHttp::responding(200, &[("grpc-status", "0")], "\0\0\0\0\x02\x0a\0");
+    let lists = json!({"allowedHeaders": ["X-*"], "allowedResponseHeaders": ["X-Auth-*"]});
+    let configuration = json!({"protocol": "grpc", "target": "http://auth", "grpc": lists});
+    let mut exchange = with_headers(&[("x-auth-user", "forged"), ("x-forwarded-uri", "/forged")]);
+    assert!(check(&configuration, &http, &mut exchange).is_continue());
+    let call = format!("{:?}", http.calls()[0].request);
+    assert!(call.contains("acme") && !call.contains("forged"), "{call}");
+    assert!(!exchange.request.headers.contains_key("x-auth-user"));
+
+    let headers = ["x-auth-user", "x-other"].map(|name| HeaderValueOption {
+        header: pair(name, "ada"),
+    });
+    let message = CheckResponse {
+        ok_response: Some(OkResponse {
+            headers: headers.into(),
+            ..OkResponse::default()
+        }),
+        ..CheckResponse::default()
+    };
+    let Ok(Decision::Allow(changes)) = grpc_decision(&message, &["x-auth-*".parse().unwrap()])
+    else {
+        panic!("the request is not allowed");
+    };
+    assert_eq!(lines(&changes.set_headers), ["x-auth-user: ada"]);
+    assert_eq!(changes.removed_headers, ["x-other"]);
+}
+
+#[test]
+fn a_prefix_needs_a_new_edge_and_another_pattern_gets_a_warning() {
+    let policy = find("external-auth").unwrap();
+    for (entry, is_new, warnings) in [
+        ("X-User", false, 0),
+        ("X-Auth-*", true, 0),
+        ("*", false, 1),
+        ("X-*-User", false, 1),
+        ("X-Auth-.*", false, 1),
+        ("^X-Auth-", false, 1),
+    ] {
+        let configuration = json!({"http": {"allowedResponseHeaders": [entry]}});
+        let notices = policy.check(&configuration, &Placement::default()).notices;
+        assert_eq!(
+            (policy.has_new_setting(&configuration), notices.len()),
+            (is_new, warnings),
+            "{entry}"
+        );
+    }
+}
+
+#[test]
+fn a_body_is_sent_with_its_type() {
+    for protocol in ["http", "forward-auth", "grpc"] {
+        for size in [0, 9] {
+            let http = FakeHttp::responding(403, &[], "");
+            let mut exchange =
+                with_headers(&[("content-type", "text/csv"), ("content-length", "77777")]);
+            exchange.request.content.set("a,b".into());
+            let configuration = json!({"protocol": protocol, "target": "http://auth", "forwardBody": {"maxSize": size},
+                                       "grpc": {"allowedHeaders": ["Content-Length"]}});
+            drop(check(&configuration, &http, &mut exchange));
+            let call = format!("{:?}", http.calls()[0].request);
+            assert_eq!(call.contains("text/csv"), size > 0, "{call}");
+            assert!(size == 0 || !call.contains("77777"), "{call}");
+        }
+    }
+}
+
+#[test]
+fn the_error_for_an_option_of_traefik_names_its_equivalent() {
+    let schema = find("external-auth").unwrap().schema();
+    let option = json!({"authResponseHeaders": ["X-User"]});
+    for configuration in [json!({"http": option}), option] {
+        let violations = unknown_security_settings(&configuration, &schema, "");
+        assert_eq!(violations[0].expected, "http.allowedResponseHeaders");
+    }
+}
+
+#[test]
+fn only_a_trusted_proxy_or_a_step_asserts_a_user_or_a_certificate() {
+    let names = ["x-forwarded-user", "x-forwarded-client-cert", "remote-user"];
+    for protocol in ["http", "forward-auth", "grpc"] {
+        for (is_trusted, expected) in [(false, 0), (true, 3)] {
+            let http = FakeHttp::responding(403, &[], "");
+            let mut exchange = with_headers(&names.map(|name| (name, "claimed")));
+            exchange.request.is_from_trusted_proxy = is_trusted;
+            exchange
+                .request
+                .headers
+                .set("x-ssl-subject".parse().unwrap(), "written".parse().unwrap());
+            let configuration = json!({"protocol": protocol, "target": "http://auth", "http": {"allowedHeaders": ["X-*", "Remote-User"]}});
+            drop(check(&configuration, &http, &mut exchange));
+            let call = format!("{:?}", http.calls()[0].request);
+            assert_eq!(
+                ["claimed", "written"].map(|text| call.matches(text).count()),
+                [expected, 1],
+                "{call}"
+            );
+        }
+    }
 }

@@ -1,6 +1,6 @@
 //! Headers in which proxies assert a client's address, certificate or identity.
 
-use tidegate_policy::are_lookalike_names;
+use super::header_name::are_lookalike_names;
 
 /// Names that begin with `x`. One that ends with `-` is a prefix. Keep `docs/edges.md` in step with both lists.
 const X_NAMES: &[&str] = &[
