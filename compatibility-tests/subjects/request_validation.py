@@ -112,7 +112,8 @@ def apis() -> Iterator[Api]:
 def options() -> dict[str, Variant]:
     optional = {"isRequired": False}
     indexed = rule("{#request.params['e'][0]}", "MIN", "3")
-    present = [Case("?e=3"), Case("?e=2"), Case("?e=3&e=2"), Case("?e=%33")]
+    decoded = Differs("The value of a query parameter has an encoded letter or digit", "status", 400, 200)
+    present = [Case("?e=3"), Case("?e=2"), Case("?e=3&e=2"), Case("?e=%33", differs=[decoded])]
     wording = [
         Differs(
             ROW,

@@ -32,6 +32,13 @@ SEGMENTS = {
     "{id:(?!me).+}": ["me", "you"],
     "*.{type:json|xml}": ["a.json", "a.xml", "xml"],
 }
+# The generated whitelists and paths that Gravitee admits because a wildcard matches the context path.
+IN_CONTEXT = {
+    ("/*/{id:(?!me).+}/", "/a/"),
+    ("/{id:(?!me).+}", ""),
+    ("//{a}-{b}/{id:(?!me).+}/*/{id:.*}", "/ab/you/7"),
+    ("/{id}", ""),
+}
 Entry = tuple[Json, Sequence[Case]]
 
 
@@ -66,7 +73,11 @@ def generate(name: str, random: Random) -> Entry:
         parts = [random.choice(SEGMENTS[segment]) for segment in segments]
         parts = random.choice([parts, parts, parts, parts[:-1], [*parts, "a"]])
         paths.append("".join(f"/{part}" for part in parts if part) + random.choice(endings))
-    return {random.choice(["whitelist", "blacklist"]): [rule(pattern)]}, [Case(path) for path in dict.fromkeys(paths)]
+    kind = random.choice(["whitelist", "blacklist"])
+    return {kind: [rule(pattern)]}, [
+        differing(path, 200, 403) if kind == "whitelist" and (pattern, path) in IN_CONTEXT else Case(path)
+        for path in dict.fromkeys(paths)
+    ]
 
 
 def options() -> Iterator[Entry]:
