@@ -153,7 +153,9 @@ impl From<Status> for Failure {
             text if text.contains("invalid compression flag") => {
                 "the server at this address is not a control-plane node".to_owned()
             }
-            _ if matches!(kind, Kind::Unsupported) => "the control-plane node is too old for this command: upgrade all nodes, then run `tidegate cluster raise-level`".to_owned(), _ if timed_out => "timed out waiting for the control-plane node".to_owned(),
+            // A node denies a method for which it has no access rule.
+            text if matches!(kind, Kind::Unsupported) || text == "no such method" => "the control-plane node is too old for this command: upgrade all nodes, then run `tidegate cluster raise-level`".to_owned(),
+            _ if timed_out => "timed out waiting for the control-plane node".to_owned(),
             text => text.to_owned(),
         };
         let violations = field_violations(&status);

@@ -218,6 +218,7 @@ fn an_edge_keeps_a_working_chain_when_a_restore_brings_back_an_expired_one() -> 
         ports,
     )?;
     assert!(restored.status.success(), "{restored:?}");
+    assert!(String::from_utf8(restored.stderr)?.contains("revoked since"));
     let node = ExtraNode::start_as(&system, 7, ports)?;
     eventually("the edge's report", TEST_TIMEOUT, || {
         Ok(node

@@ -121,6 +121,13 @@ fn a_released_edge_denies_requests_while_it_cannot_run_the_organisations_flows()
         edges.push((name, edge));
     }
     assert!(warning(&fleet)?.contains("edges of an older release: 2"));
+    assert!(
+        fleet
+            .system
+            .run(&["cluster", "doctor"])?
+            .stdout
+            .contains("MCP sessions")
+    );
     // They still follow their view.
     fleet
         .system

@@ -1,7 +1,8 @@
 //! `tidegate-control restore`: a cluster of one node from a backup.
 
 use std::{
-    fs, io,
+    fs,
+    io::{self, Write as _},
     path::{Path, PathBuf},
 };
 
@@ -101,7 +102,9 @@ pub(crate) async fn restore(mut arguments: RestoreArguments) -> anyhow::Result<(
     drop(progress);
     key_paths.install()?;
     let recovered = start_new_epoch(&config, &file, local, &new_epoch).await?;
-    print_summary(&recovered, &config)
+    print_summary(&recovered, &config)?;
+    let note = "Edges will serve the certificates of the backup. Replace any that was revoked since: tidegate certificate renew NAME";
+    writeln!(io::stderr(), "{note}").context("cannot print the outcome")
 }
 
 fn read_pin(path: &Path) -> anyhow::Result<RootPin> {
