@@ -6,7 +6,7 @@ from itertools import product
 
 from harness.definitions import Variant, flow, step
 from harness.model import Api, Case, Differs, Json
-from subjects._policies import NULL, SHOW_KEY, policy_api
+from subjects._policies import SHOW_KEY, policy_api
 
 ROW = "`ip-filtering`"
 ENTRIES = [
@@ -45,7 +45,6 @@ def apis() -> Iterator[Api]:
             Case(source="127.0.0.9"),
             Case(source="127.0.0.8", differs=[stricter]),
         ),
-        "null": filtering({"blacklistIps": [NULL]}, Case(differs=[stricter])),
         "single": filtering({"blacklistIps": ["127.0.0.1/32"]}, Case(differs=[stricter])),
         "ignored": filtering({"whitelistIps": listed}, forwarded("10.0.0.1"), Case(headers=SHOW_KEY)),
         "allow": filtering(

@@ -77,6 +77,17 @@ fn check_placement(config: &IpFilteringConfig, _: &Placement<'_>, report: &mut S
             .notices
             .push(notice.with_remedy("List the addresses."));
     }
+    // Rejecting the request instead would lock everyone out of an API whose blacklist is optional.
+    let may_be_null = |entry: &String| entry.contains("{#") && !entry.contains('?');
+    if let Some(index) = config.blacklist_ips.iter().position(may_be_null) {
+        let path = format!("configuration.blacklistIps[{index}]");
+        let notice = Notice::new(
+            NoticeCode::NotEnforced,
+            path,
+            "the entry denies no address if its value is absent",
+        );
+        report.notices.push(notice.with_remedy("End the expression with `?: ''` to accept that, or with `?: '0.0.0.0/0,::/0'` to deny all."));
+    }
 }
 
 #[derive(Debug)]
@@ -194,8 +205,8 @@ impl AsyncPolicy for Filter {
         let gathered = self.request_addresses(exchange).and_then(|found| {
             Ok((
                 found,
-                self.denied.rules(exchange, true)?,
-                self.allowed.rules(exchange, false)?,
+                self.denied.rules(exchange)?,
+                self.allowed.rules(exchange)?,
             ))
         });
         let (found, denied, allowed) = match gathered {

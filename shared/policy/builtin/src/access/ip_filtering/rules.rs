@@ -3,7 +3,7 @@
 use std::{borrow::Cow, net::IpAddr};
 
 use ipnet::IpNet;
-use tidegate_expression::{Piece, Requirements, Scope, Template};
+use tidegate_expression::{Requirements, Scope, Template};
 use tidegate_policy::{CallError, ConfigError, NameResolver};
 
 use super::config::IpVersion;
@@ -63,27 +63,17 @@ impl AddressList {
         self.fixed.networks.is_empty() && self.fixed.hosts.is_empty() && self.computed.is_empty()
     }
 
-    /// Evaluates the expressions of the list. If the list `denies`, null is an error, because it would admit more.
-    pub(super) fn rules(&self, scope: &dyn Scope, denies: bool) -> Result<Cow<'_, Rules>, String> {
+    /// Evaluates the expressions of the list.
+    pub(super) fn rules(&self, scope: &dyn Scope) -> Result<Cow<'_, Rules>, String> {
         if self.computed.is_empty() {
             return Ok(Cow::Borrowed(&self.fixed));
         }
         let mut rules = self.fixed.clone();
         for template in &self.computed {
-            let mut text = String::new();
-            for piece in template
-                .evaluate_pieces(scope)
-                .map_err(|error| error.to_string())?
-            {
-                match piece {
-                    Piece::Literal(piece) => text.push_str(piece),
-                    Piece::Computed(None) if denies => {
-                        return Err("an expression of blacklistIps is null".to_owned());
-                    }
-                    Piece::Computed(piece) => text.push_str(&piece.unwrap_or_default()),
-                }
-            }
-            rules.add(&text)?;
+            let text = template
+                .evaluate_text(scope)
+                .map_err(|error| error.to_string())?;
+            rules.add(text.as_deref().unwrap_or_default())?;
         }
         Ok(Cow::Owned(rules))
     }

@@ -183,19 +183,3 @@ fn rejects_invalid_config_with_path() {
         assert_eq!(compile_error(NAME, &configuration).path, path);
     }
 }
-
-#[test]
-fn null_in_the_blacklist_rejects_the_request() {
-    for (list, entry, expected) in [
-        ("blacklistIps", "{#api.properties['none']}", false),
-        ("blacklistIps", "10.0.0.2,{#api.properties['none']}", false),
-        ("blacklistIps", "{#api.properties['none'] ?: ''}", true),
-        ("whitelistIps", "10.0.0.1,{#api.properties['none']}", true),
-    ] {
-        assert_eq!(
-            passes(&json!({list: [entry]}), "10.0.0.1"),
-            expected,
-            "{entry}"
-        );
-    }
-}

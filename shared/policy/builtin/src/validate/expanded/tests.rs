@@ -409,6 +409,8 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
         step["condition"] = json!(condition);
         json!({"request": [step]})
     };
+    let block =
+        |entry: &str| json!({"request": [step("ip-filtering", &json!({"blacklistIps": [entry]}))]});
     let on_path = json!([{"type": "http", "path": "/mcp"}]);
     for (flow, expected) in [
         (
@@ -429,6 +431,8 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
         ),
         (json!({"request": [filter("whitelist")]}), ""),
         (when("{#request.headers['x'] == 'a'}"), "list-comparison"),
+        (block("{#api.properties['a']}"), "not-enforced"),
+        (block("{#api.properties['a'] ?: ''}"), ""),
         (when("{#request.pathInfo == '/mcp'}"), ""),
         (
             when("{#context.attributes['p'] == '/mcp'}"),
