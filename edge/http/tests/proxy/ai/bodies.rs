@@ -102,7 +102,7 @@ fn lenient_syntax_hides_no_field_from_a_condition() {
             )]),
             [400, 400, 200],
         ),
-        (json!([assign]), [200; 3]),
+        (json!([copy]), [200; 3]),
     ] {
         let mut definition = api("api", "/a", &[&backend.url()]);
         definition["flows"] = json!([flow("/", "STARTS_WITH", &steps, &json!([]))]);

@@ -139,7 +139,7 @@ fn reports_missing_resource_at_validation() {
         step("cache", &json!({"cacheName": "answers"})),
         step("cache", &json!({"cacheName": "anwsers"})),
         step("cache", &json!({"cacheName": "{#properties['cache']}"})),
-        step("policy-basic-authentication", &json!({"authenticationProviders": ["answers", "users"]})),
+        step("policy-basic-authentication", &json!({"authenticationProviders": ["users"]})),
         {"policy": "cache", "enabled": false, "configuration": {"cacheName": "later"}}
     ]}]);
     let mut api = api(
