@@ -170,6 +170,15 @@ test("the organisation's flows run for every API", async ({ page, system }) => {
   }
 });
 
+test("a limit in the organisation's flows counts no subscriptions", async ({ page, system }) => {
+  const request = [{ policy: "rate-limit", configuration: { rate: { limit: 5, periodTime: 1 } } }];
+  const spec = { flows: [{ request }] };
+  await system.apply([{ apiVersion: "tidegate/v1", kind: "Organization", metadata: { name: "Acme" }, spec }]);
+  await page.goto(system.url("organization-flows?step=flows[0].request[0]"));
+  await expect(page.getByRole("dialog")).toContainText("for all callers of an API");
+  await expect(page.getByLabel("Count per", { exact: true })).toBeVisible();
+});
+
 test("every policy has a form that needs no YAML", async ({ page, system }) => {
   test.slow();
   const listed: { name: string; kind: string }[] = await system.json("explain");
@@ -255,10 +264,23 @@ test("a dictionary and a policy group are created, deployed and used", async ({ 
   await page.getByRole("tab", { name: "Deployments" }).click();
   await expect(page.getByRole("row", { name: /Current first/ })).toBeVisible();
 
+  await page.goto(group);
+  await button(page, "Add step to response").click();
+  await page.getByRole("button", { name: /^Data cache/ }).click();
+  await dialog.getByText("YAML", { exact: true }).click();
+  const step = { policy: "data-cache", configuration: { resource: "absent", cacheKey: "k", defaultOperation: "GET" } };
+  await dialog.getByRole("textbox", { name: /as YAML/ }).fill(JSON.stringify(step));
+  await button(page, "Done").click();
+  await save(page);
+  await button(page, "Deploy").click();
+  await expect(dialog.getByRole("region", { name: "Warnings" })).toContainText(/studio-shared.*missing-resource/);
+
   await page.goto(system.url("dictionaries/studio-regions"));
   await button(page, "Undeploy").click();
   await dialog.getByRole("button", { name: "Undeploy" }).click();
   await expect(page.getByText("Not deployed")).toBeVisible();
+  await expect(page.getByText(/"Studio stamp" still reads/)).toBeVisible();
+  await page.reload();
   await button(page, "Delete").click();
   await dialog.getByRole("textbox").fill("Studio regions");
   await dialog.getByRole("button", { name: "Delete" }).click();

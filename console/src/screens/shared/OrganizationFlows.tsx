@@ -6,6 +6,7 @@ import { useRead, useWrite } from "@/client/calls";
 import { useRights } from "@/client/permissions";
 import { manifest } from "@/editor/useDraft";
 import { FlowStudio } from "@/screens/studio/FlowStudio";
+import { BeforePlans } from "@/screens/studio/policies";
 import { ActionButton } from "@/ui/ActionButton";
 import { Empty } from "@/ui/Empty";
 import { Page } from "@/ui/Page";
@@ -20,7 +21,11 @@ export function Component(): ReactNode {
       {({ assets: [asset] }) =>
         asset ? (
           <AssetPage kind={ORGANIZATION} only={asset.id}>
-            {() => <FlowStudio apiType="proxy" isOrganization />}
+            {() => (
+              <BeforePlans value>
+                <FlowStudio apiType="proxy" isOrganization />
+              </BeforePlans>
+            )}
           </AssetPage>
         ) : (
           <NoFlows />

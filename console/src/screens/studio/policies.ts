@@ -18,6 +18,7 @@ import {
   IconTransform,
 } from "@tabler/icons-react";
 import { useQuery } from "@tanstack/react-query";
+import { createContext, use } from "react";
 import { useEnvironment, usePages } from "@/client/calls";
 import { usePlugins } from "@/client/catalog";
 import { useRights } from "@/client/permissions";
@@ -46,11 +47,21 @@ export function categoryOf(id: string): [title: string, icon: Icon] {
   return CATEGORIES.get(id) ?? ["Other", IconPuzzle];
 }
 
+/** Whether steps run before the plans, as in the organisation's flows, so that no subscription is known. */
+export const BeforePlans = createContext(false);
+
+function withoutSubscription(schema: string): string {
+  return schema
+    .replace("per subscription, and also per", "per")
+    .replace(', per subscription"', ', for all callers of an API"');
+}
+
 /** Returns a function that finds the policy of a step. */
 export function usePolicyFinder(): (id: string) => Plugin | undefined {
-  const policies = usePlugins("policy");
+  const [policies, isBeforePlans] = [usePlugins("policy"), use(BeforePlans)];
   return (id) => {
     const found = policies.find((policy) => policy.id === id);
+    if (found && isBeforePlans) return { ...found, schema: withoutSubscription(found.schema) };
     return found && id === GROUP_POLICY ? { ...found, title: "Shared policy group", category: "groups" } : found;
   };
 }
