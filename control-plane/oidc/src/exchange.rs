@@ -36,28 +36,53 @@ pub(crate) fn client(
 ) -> Client {
     let id = ClientId::new(settings.client_id.clone());
     let secret = settings.client_secret.clone().map(ClientSecret::new);
-    let auth_type = match metadata.token_endpoint_auth_methods_supported() {
-        Some(methods) if !methods.contains(&CoreClientAuthMethod::ClientSecretBasic) => {
-            AuthType::RequestBody
-        }
-        _ => AuthType::BasicAuth,
-    };
-    CoreClient::from_provider_metadata(metadata.clone(), id, secret)
-        .set_auth_type(auth_type)
-        .set_redirect_uri(redirect_uri)
+    CoreClient::from_provider_metadata(metadata.clone(), id, secret).set_redirect_uri(redirect_uri)
 }
 
+/// Exchanges a code. A rejected client sends its secret in the other way, because a provider that offers both may allow each
+/// client only one.
 pub(crate) async fn tokens(
     client: &Client,
+    metadata: &CoreProviderMetadata,
     http: &HttpClient,
     code: AuthorizationCode,
     verifier: PkceCodeVerifier,
 ) -> Result<CoreTokenResponse, OidcError> {
+    let mut methods = [AuthType::BasicAuth, AuthType::RequestBody];
+    let offered = metadata.token_endpoint_auth_methods_supported();
+    if offered.is_some_and(|offered| !offered.contains(&CoreClientAuthMethod::ClientSecretBasic)) {
+        methods.reverse();
+    }
+    let [first, second] = methods.map(|method| client.clone().set_auth_type(method));
+    let mut result = request_tokens(&first, http, &code, &verifier).await;
+    if matches!(&result, Err(RequestTokenError::ServerResponse(response)) if rejects_client(response.error()))
+    {
+        result = request_tokens(&second, http, &code, &verifier)
+            .await
+            .or(result);
+    }
+    result.map_err(token_error)
+}
+
+/// Providers report missing credentials with many codes, but a bad authorisation code with one.
+fn rejects_client(error: &CoreErrorResponseType) -> bool {
+    *error != CoreErrorResponseType::InvalidGrant
+}
+
+async fn request_tokens(
+    client: &Client,
+    http: &HttpClient,
+    code: &AuthorizationCode,
+    verifier: &PkceCodeVerifier,
+) -> Result<CoreTokenResponse, CoreRequestTokenError<HttpError>> {
     let request = client
-        .exchange_code(code)
-        .map_err(|error| OidcError::Unavailable(format!("token endpoint: {error}")))?;
-    let response = request.set_pkce_verifier(verifier).request_async(http);
-    response.await.map_err(token_error)
+        .exchange_code(code.clone())
+        .map_err(|error| CoreRequestTokenError::<HttpError>::Other(error.to_string()))?;
+    let verifier = PkceCodeVerifier::new(verifier.secret().clone());
+    request
+        .set_pkce_verifier(verifier)
+        .request_async(http)
+        .await
 }
 
 fn token_error(error: CoreRequestTokenError<HttpError>) -> OidcError {

@@ -120,7 +120,7 @@ impl Provider {
     ) -> Result<Claims, OidcError> {
         let (metadata, nonce) = (self.discovery.metadata().await?, nonce(&verifier));
         let mut client = exchange::client(&self.settings, &metadata, redirect_uri.clone());
-        let tokens = exchange::tokens(&client, &self.http, code, verifier).await?;
+        let tokens = exchange::tokens(&client, &metadata, &self.http, code, verifier).await?;
         let mut verified = id_token::verify(&tokens, &metadata, &self.settings, &nonce);
         // The provider may have rotated its keys. Only a valid code gets this far.
         if let Err(ClaimsVerificationError::SignatureVerification(_)) = verified {

@@ -1,6 +1,7 @@
 //! OAuth2 servers: token introspection over HTTP (RFC 7662, or vendor-specific).
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
 use base64::Engine as _;
@@ -8,6 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http::header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri};
+use tidegate_model::Secret;
 use tidegate_policies::encode_url_component;
 use tidegate_policies::resources::{
     AccessManagementConfig, AmVersion, CallMethod, KeycloakConfig, OAuth2ServerConfig,
@@ -46,10 +48,39 @@ const JSON: HeaderValue = HeaderValue::from_static("application/json");
 #[derive(Debug)]
 pub(crate) struct OAuth2Server {
     introspection: Endpoint,
+    form_login: FormLogin,
     user_info: Endpoint,
     options: Arc<CallOptions>,
     scope_separator: String,
     user_claim: String,
+}
+
+/// The gateway's credentials for a server that accepts them only in the form (RFC 6749 §2.3.1).
+#[derive(Debug)]
+struct FormLogin {
+    fields: Secret<String>,
+    /// Whether the server has needed them.
+    is_preferred: AtomicBool,
+}
+
+impl FormLogin {
+    fn new(id: &str, secret: &str) -> Self {
+        let (id, secret) = (encode_url_component(id), encode_url_component(secret));
+        Self {
+            fields: Secret::new(format!("&client_id={id}&client_secret={secret}")),
+            is_preferred: AtomicBool::new(false),
+        }
+    }
+
+    /// Moves the credentials of a request to its form; `None` if it lacks either.
+    fn apply(&self, mut request: Request<Bytes>) -> Option<Request<Bytes>> {
+        request.headers().get(CONTENT_TYPE)?;
+        request
+            .headers_mut()
+            .remove(AUTHORIZATION)
+            .filter(|value| value.as_bytes().starts_with(b"Basic "))?;
+        Some(request.map(|form| [&form[..], self.fields.expose().as_bytes()].concat().into()))
+    }
 }
 
 /// How to call one endpoint.
@@ -114,6 +145,7 @@ impl OAuth2Server {
                 client,
                 token,
             },
+            form_login: FormLogin::new(&config.client_id, config.client_secret.expose()),
             user_info: Endpoint {
                 method: method(config.user_info_endpoint_method),
                 url: url("userInfoEndpoint", &config.user_info_endpoint, "/userinfo")?,
@@ -140,6 +172,7 @@ impl OAuth2Server {
         let client = client_header("Basic", &config.client_id, secret)?;
         Ok(Self {
             introspection: by_form(endpoint_url("serverURL", &base, introspection)?, client),
+            form_login: FormLogin::new(&config.client_id, secret),
             user_info: by_bearer(endpoint_url("serverURL", &base, user_info)?),
             options: options(true, false),
             scope_separator: " ".to_owned(),
@@ -161,6 +194,7 @@ impl OAuth2Server {
         let client = client_header("Basic", &realm.resource, secret)?;
         Ok(Self {
             introspection: by_form(endpoint_url(path, &base, "/token/introspect")?, client),
+            form_login: FormLogin::new(&realm.resource, secret),
             user_info: by_bearer(endpoint_url(path, &base, "/userinfo")?),
             options: options(config.trust_all != Some(true), false),
             scope_separator: " ".to_owned(),
@@ -173,6 +207,40 @@ impl OAuth2Server {
         let has = |name: &str| !payload[name].is_null();
         payload.get("error").is_none()
             && (has(&self.user_claim) || TOKEN_MEMBERS.iter().copied().any(has))
+    }
+
+    /// Asks about a token; `None` if it cannot be sent. After a rejection, the gateway sends its credentials in the other way.
+    async fn send_introspection(
+        &self,
+        token: &str,
+        services: &Services,
+    ) -> Result<Option<Response<Bytes>>, ResourceError> {
+        let request = |uses_form: bool| match uses_form {
+            true => self.form_login.apply(self.introspection.request(token)?),
+            false => self.introspection.request(token),
+        };
+        let uses_form = self.form_login.is_preferred.load(Relaxed);
+        let Some(first) = request(uses_form) else {
+            return Ok(None);
+        };
+        let response = self.send(first, services).await?;
+        if matches!(response.status().as_u16(), 400 | 401 | 403)
+            && !self.introspection.rejects_token(&response)
+            && let Some(second) = request(!uses_form)
+        {
+            let second = self.send(second, services).await?;
+            let is_active = json_object(second.body())
+                .ok()
+                .and_then(|payload| payload["active"].as_bool());
+            if let Some(is_active) = is_active.filter(|_| second.status().is_success()) {
+                // A server may call every token inactive if it has not recognised the gateway.
+                if is_active {
+                    self.form_login.is_preferred.store(!uses_form, Relaxed);
+                }
+                return Ok(Some(second));
+            }
+        }
+        Ok(Some(response))
     }
 
     async fn send(
@@ -255,10 +323,9 @@ impl OAuth2Provider for OAuth2Server {
                 is_active: false,
                 payload: serde_json::Value::Null,
             };
-            let Some(request) = self.introspection.request(token) else {
+            let Some(response) = self.send_introspection(token, services).await? else {
                 return Ok(inactive);
             };
-            let response = self.send(request, services).await?;
             if self.introspection.rejects_token(&response) {
                 return Ok(inactive);
             }

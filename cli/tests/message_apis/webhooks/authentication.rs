@@ -87,6 +87,24 @@ fn a_token_is_cached_and_renewed_once_when_it_is_rejected() -> anyhow::Result<()
 }
 
 #[test]
+fn a_token_server_may_accept_only_basic_credentials() -> anyhow::Result<()> {
+    let callback = Callback::start(|call| match (call.header("authorization"), &*call.body) {
+        ("Basic YW5uOnNlY3JldA==", "grant_type=client_credentials") => {
+            Reply::Body(json!({"access_token": "t"}).to_string())
+        }
+        ("Bearer t", _) => Reply::Status(200),
+        _ => Reply::Status(401),
+    })?;
+    let system = start(&[], &[], &[mock("news", 2)])?;
+    let oauth2 =
+        json!({"endpoint": callback.url("/token"), "clientId": "ann", "clientSecret": "secret"});
+    let entrypoint =
+        json!({"callbackUrl": callback.url("/hook"), "auth": {"type": "oauth2", "oauth2": oauth2}});
+    Subscription::configured(&system, "news", &entrypoint)?;
+    callback.wait_for("/hook", 2).map(drop)
+}
+
+#[test]
 fn tls_uses_the_stores_of_the_subscription() -> anyhow::Result<()> {
     let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()])?;
     let (certificate, key) = (identity.cert.pem(), identity.signing_key.serialize_pem());

@@ -19,11 +19,14 @@ pub(crate) enum Reply {
     /// Status 200.
     Body(String),
     Hang,
+    /// Status 401, with the error `invalid_client`.
+    InvalidClient,
 }
 
 #[derive(Default)]
 struct Route {
     reply: Option<Reply>,
+    rejects_basic: bool,
     request_bodies: Vec<String>,
 }
 
@@ -57,6 +60,13 @@ impl Server {
         self.routes().entry(path.to_owned()).or_default().reply = Some(reply);
     }
 
+    pub(crate) fn reject_basic(&self, path: &str) {
+        self.routes()
+            .entry(path.to_owned())
+            .or_default()
+            .rejects_basic = true;
+    }
+
     /// Returns the bodies of the requests for a path so far.
     pub(crate) fn calls(&self, path: &str) -> Vec<String> {
         let bodies = self
@@ -83,12 +93,20 @@ impl Server {
             let mut routes = self.routes();
             let route = routes.entry(path.to_owned()).or_default();
             route.request_bodies.push(String::from_utf8(body)?);
-            route.reply.clone().unwrap_or(Reply::Status(404))
+            match route.rejects_basic && head.contains("authorization: Basic") {
+                true => Reply::InvalidClient,
+                false => route.reply.clone().unwrap_or(Reply::Status(404)),
+            }
         };
         let (status, header, body) = match reply {
             Reply::Status(status) => (status, String::new(), String::new()),
             Reply::Redirect(url) => (307, format!("Location: {url}\r\n"), String::new()),
             Reply::Body(body) => (200, String::new(), body),
+            Reply::InvalidClient => (
+                401,
+                String::new(),
+                r#"{"error":"invalid_client"}"#.to_owned(),
+            ),
             Reply::Hang => std::future::pending().await,
         };
         let response = format!("HTTP/1.1 {status} Test\r\nConnection: close\r\n{header}\r\n{body}");

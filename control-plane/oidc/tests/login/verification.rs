@@ -89,3 +89,12 @@ async fn a_provider_may_lack_user_info_and_basic_authentication() -> anyhow::Res
     assert!(mock.server.calls("/token")[0].contains(CLIENT_SECRET));
     Ok(())
 }
+
+#[tokio::test]
+async fn a_client_may_be_limited_to_a_secret_in_the_form() -> anyhow::Result<()> {
+    let mock = Mock::start().await?;
+    mock.server.reject_basic("/token");
+    mock.log_in(&json!({})).await?;
+    assert!(mock.server.calls("/token")[1].contains(CLIENT_SECRET));
+    Ok(())
+}

@@ -296,6 +296,25 @@ fn only_inactive_result_rejects_token() {
     assert_eq!(upstream.served(), 0);
 }
 
+#[test]
+fn an_issuer_may_accept_the_gateways_credentials_only_in_the_form() {
+    let issuer = Upstream::responding(|received| match received.body.contains("&client_secret=") {
+        true => json_response("200 OK", r#"{"active": true, "client_id": "app"}"#),
+        false => json_response("401 Unauthorized", r#"{"error": "invalid_client"}"#),
+    });
+    let upstream = Upstream::echo("a");
+    let definition = oauth2_api(&issuer.url(), &json!({"oauthResource": "am"}), &upstream);
+    let edge = Edge::start(&snapshot(
+        1,
+        vec![object(definition)],
+        vec![client("s", "gold")],
+    ));
+    for (token, requests) in [("first", 2), ("second", 3)] {
+        assert_eq!(with_token(&edge, token).status, 200);
+        assert_eq!(issuer.served(), requests);
+    }
+}
+
 /// A test CA.
 struct Authority(CertifiedIssuer<'static, KeyPair>);
 

@@ -187,7 +187,7 @@ struct Server {
     request_count: Cell<u32>,
     state: Cell<State>,
     last: RefCell<String>,
-    /// The only Basic credentials that it accepts; any if `None`.
+    /// The only credentials that it accepts, as a Basic login or the end of the form; any if `None`.
     credentials: Cell<Option<&'static str>>,
     /// The JSON of `expires_in`; 100 if `None`.
     expires_in: Cell<Option<&'static str>>,
@@ -211,12 +211,11 @@ impl HttpClient for Server {
             State::Hangs => return Box::pin(std::future::pending()),
         }
         let basic = |credentials| format!("Basic {}", STANDARD.encode(credentials));
-        let authorization = &call.request.headers()["authorization"];
-        if self
-            .credentials
-            .get()
-            .is_some_and(|known| *authorization != basic(known))
-        {
+        let has = |known: &'static str| match call.request.headers().get("authorization") {
+            Some(authorization) => *authorization == basic(known),
+            None => call.request.body().ends_with(known.as_bytes()),
+        };
+        if self.credentials.get().is_some_and(|known| !has(known)) {
             let response = http::Response::builder().status(401).body(Bytes::new());
             return Box::pin(std::future::ready(Ok(response.unwrap())));
         }
@@ -318,11 +317,12 @@ async fn a_lifetime_may_be_a_string_or_a_fraction() {
 }
 
 #[tokio::test]
-async fn a_client_secret_is_form_encoded_and_sent_verbatim_only_after_a_rejection() {
+async fn a_client_secret_is_form_encoded_and_sent_in_other_ways_only_after_a_rejection() {
     for (secret, accepted, result, requests) in [
         ("a+b/c=", "edge:a%2Bb%2Fc%3D", true, 1),
         ("a+b/c=", "edge:a+b/c=", true, 2),
-        ("wrong", "edge:right", false, 1),
+        ("right", "&client_id=edge&client_secret=right", true, 2),
+        ("wrong", "edge:right", false, 2),
     ] {
         let issuer = Issuer::with(secret, None, None);
         issuer.server.credentials.set(Some(accepted));

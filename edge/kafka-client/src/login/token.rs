@@ -10,18 +10,14 @@ use std::{
     time::Duration,
 };
 
-use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
-use http::{
-    HeaderValue, Method, StatusCode,
-    header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
-};
+use http::HeaderMap;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::Value;
+use tidegate_edge_core::client_credentials::{CredentialLocation, TokenRequests};
 use tidegate_policy::{CallError, CallOptions, OutboundCall, Services};
 use tokio::sync::Semaphore;
-use url::form_urlencoded::{Serializer, byte_serialize};
 
 /// Maximum number of cached token sources per API; those of connected clients are never evicted.
 const SOURCES_MAX: usize = 1024;
@@ -60,6 +56,7 @@ pub(super) struct TokenSources(Mutex<HashMap<TokenRequest, Arc<TokenSource>>>);
 /// Cached token for one set of credentials, shared by all connections that use them.
 pub(super) struct TokenSource {
     request: TokenRequest,
+    alternatives: TokenRequests,
     /// Allows one token request at a time; other callers wait for its result.
     refresh_lock: Semaphore,
     newest: Mutex<Option<IssuedToken>>,
@@ -110,6 +107,12 @@ impl TokenSources {
         }
         let source = Arc::new(TokenSource {
             request: request.clone(),
+            alternatives: TokenRequests::new(
+                &request.client,
+                &request.secret,
+                request.scope.as_deref(),
+                CredentialLocation::Basic,
+            ),
             refresh_lock: Semaphore::new(1),
             newest: Mutex::new(None),
             retry_at_ms: AtomicU64::new(0),
@@ -155,7 +158,7 @@ impl TokenSource {
         if now_ms() < self.retry_at_ms.load(Ordering::Relaxed) {
             return Err(TokenError::BackingOff);
         }
-        let result = self.request.send(services).await;
+        let result = self.fetch(services).await;
         let issued = result.inspect_err(|_failure| {
             let from_ms = now_ms().saturating_add(RETRY_BACKOFF_MS);
             self.retry_at_ms.store(from_ms, Ordering::Relaxed);
@@ -163,6 +166,29 @@ impl TokenSource {
         let token = issued.token.clone();
         *self.newest.lock() = Some(issued);
         Ok(token)
+    }
+
+    async fn fetch(&self, services: &Services) -> Result<IssuedToken, TokenError> {
+        let post = async |headers: HeaderMap, form: Bytes| {
+            let mut request = http::Request::post(&self.request.url).body(form)?;
+            *request.headers_mut() = headers;
+            let options = Arc::new(CallOptions {
+                timeout: Duration::from_secs(5),
+                response_bytes_max: RESPONSE_BYTES_MAX,
+                tolerates_duplicates: true,
+                ..CallOptions::default()
+            });
+            let response = services
+                .http
+                .send(OutboundCall { request, options })
+                .await?;
+            Ok::<_, TokenError>((response.status(), response.into_body()))
+        };
+        let (status, body) = self.alternatives.send(post).await?;
+        if !status.is_success() {
+            return Err(TokenError::Status(status.as_u16()));
+        }
+        Ok(IssuedToken::read(&body, services.time_and_random.now_ms())?)
     }
 
     fn cached(&self, is_valid: impl Fn(&IssuedToken) -> bool) -> Option<String> {
@@ -176,65 +202,6 @@ impl TokenSource {
 pub(super) fn scope_parameter(scopes: &str) -> String {
     let scopes = scopes.split(',').flat_map(str::split_whitespace);
     scopes.collect::<Vec<_>>().join(" ")
-}
-
-impl TokenRequest {
-    async fn send(&self, services: &Services) -> Result<IssuedToken, TokenError> {
-        let encode = |text: &str| byte_serialize(text.as_bytes()).collect::<String>();
-        let encoded = format!("{}:{}", encode(&self.client), encode(&self.secret));
-        let verbatim = format!("{}:{}", self.client, self.secret);
-        let mut response = self.post(&encoded, services).await?;
-        let is_rejected = matches!(
-            response.status(),
-            StatusCode::BAD_REQUEST | StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN
-        );
-        // RFC 6749 §2.3.1 requires the encoding, but some servers do not decode it.
-        if is_rejected && encoded != verbatim {
-            response = self.post(&verbatim, services).await?;
-        }
-        if !response.status().is_success() {
-            return Err(TokenError::Status(response.status().as_u16()));
-        }
-        Ok(IssuedToken::read(
-            response.body(),
-            services.time_and_random.now_ms(),
-        )?)
-    }
-
-    async fn post(
-        &self,
-        credentials: &str,
-        services: &Services,
-    ) -> Result<http::Response<Bytes>, TokenError> {
-        let call = OutboundCall {
-            request: self.to_http(credentials)?,
-            options: Arc::new(CallOptions {
-                timeout: Duration::from_secs(5),
-                response_bytes_max: RESPONSE_BYTES_MAX,
-                tolerates_duplicates: true,
-                ..CallOptions::default()
-            }),
-        };
-        Ok(services.http.send(call).await?)
-    }
-
-    fn to_http(&self, credentials: &str) -> Result<http::Request<Bytes>, http::Error> {
-        let mut form = Serializer::new(String::new());
-        form.append_pair("grant_type", "client_credentials");
-        if let Some(scope) = &self.scope {
-            form.append_pair("scope", scope);
-        }
-        let client = STANDARD.encode(credentials);
-        let mut client = HeaderValue::try_from(format!("Basic {client}"))?;
-        client.set_sensitive(true);
-        http::Request::builder()
-            .method(Method::POST)
-            .uri(&self.url)
-            .header(AUTHORIZATION, client)
-            .header(ACCEPT, "application/json")
-            .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-            .body(form.finish().into())
-    }
 }
 
 impl IssuedToken {

@@ -3,15 +3,12 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::{
-    HeaderMap, HeaderValue,
-    header::{ACCEPT, CONTENT_TYPE},
-};
+use http::{HeaderMap, HeaderValue};
 use serde_json::Value;
+use tidegate_edge_core::client_credentials::{CredentialLocation, TokenRequests};
 use tidegate_edge_transport::upstream::UpstreamPools;
-use tidegate_model::{Secret, webhook::ClientCredentials};
+use tidegate_model::webhook::ClientCredentials;
 use tokio::{sync::Mutex, time::Instant};
-use url::form_urlencoded::Serializer;
 
 use super::{
     client::Destination,
@@ -23,7 +20,7 @@ use super::{
 #[derive(Debug)]
 pub(super) struct TokenSource {
     endpoint: Destination,
-    form: Secret<Bytes>,
+    requests: TokenRequests,
     /// Locked during a fetch, so that parallel deliveries share it.
     cached: Mutex<Option<Token>>,
 }
@@ -37,16 +34,15 @@ struct Token {
 
 impl TokenSource {
     pub(super) fn new(endpoint: Destination, credentials: &ClientCredentials) -> Self {
-        let mut form = Serializer::new(String::new());
-        form.append_pair("grant_type", "client_credentials")
-            .append_pair("client_id", &credentials.client_id)
-            .append_pair("client_secret", credentials.client_secret.expose());
-        if !credentials.scopes.is_empty() {
-            form.append_pair("scope", &credentials.scopes.join(" "));
-        }
+        let scope = Some(credentials.scopes.join(" ")).filter(|scope| !scope.is_empty());
         Self {
             endpoint,
-            form: Secret::new(form.finish().into()),
+            requests: TokenRequests::new(
+                &credentials.client_id,
+                credentials.client_secret.expose(),
+                scope.as_deref(),
+                CredentialLocation::Body,
+            ),
             cached: Mutex::default(),
         }
     }
@@ -77,30 +73,23 @@ impl TokenSource {
             cause,
             is_transient,
         };
-        let headers = [
-            (CONTENT_TYPE, "application/x-www-form-urlencoded"),
-            (ACCEPT, "application/json"),
-        ];
-        let headers: HeaderMap = headers
-            .into_iter()
-            .map(|(name, value)| (name, HeaderValue::from_static(value)))
-            .collect();
+        let post = async |headers: HeaderMap, form: Bytes| {
+            let (response, body) = self.endpoint.post(pools, headers, form).await?;
+            Ok::<_, AttemptError>((response.status, Bytes::from(body)))
+        };
         let started = Instant::now();
-        let posted = self
-            .endpoint
-            .post(pools, headers, self.form.expose().clone())
-            .await;
-        let (response, body) = posted.map_err(|error| match error {
+        let posted = self.requests.send(post).await;
+        let (status, body) = posted.map_err(|error| match error {
             AttemptError::Overloaded(_) => error,
             _ => failed(
                 error.to_string(),
                 matches!(error, AttemptError::NoResponse(_)),
             ),
         })?;
-        if !response.status.is_success() {
+        if !status.is_success() {
             return Err(failed(
-                format!("status {}", response.status.as_u16()),
-                is_transient(response.status),
+                format!("status {}", status.as_u16()),
+                is_transient(status),
             ));
         }
         let body: Value = serde_json::from_slice(&body).unwrap_or_default();

@@ -5,7 +5,7 @@ use std::{net::IpAddr, sync::Arc};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use http::{
-    Method, Uri,
+    Method, StatusCode, Uri,
     header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
 };
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -115,6 +115,20 @@ pub(super) fn with_query(url: &str, pairs: &[(&str, &str)]) -> String {
     )
 }
 
+/// RFC 6749 §5.2.
+fn error_code(response: &http::Response<Bytes>) -> Option<String> {
+    let body: Value = serde_json::from_slice(response.body()).ok()?;
+    body["error"].as_str().map(str::to_owned)
+}
+
+fn rejects_client(response: &http::Response<Bytes>) -> bool {
+    match error_code(response).as_deref() {
+        Some("invalid_client") => true,
+        Some("invalid_grant") => false,
+        _ => response.status() == StatusCode::UNAUTHORIZED,
+    }
+}
+
 impl Provider {
     /// Returns `None` unless `issuer` is a secure URL.
     pub(super) fn new(issuer: &str, options: CallOptions) -> Option<Self> {
@@ -195,8 +209,8 @@ impl Provider {
         {
             return Ok(tokens);
         }
-        let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
-        let error = body["error"].as_str();
+        let error = error_code(&response);
+        let error = error.as_deref();
         let cause = format!(
             "token endpoint: status {status} {:.64}",
             error.unwrap_or("without tokens")
@@ -216,7 +230,8 @@ impl Provider {
         })
     }
 
-    /// Sends a form with the client's credentials (RFC 6749 §2.3.1).
+    /// Sends a form with the client's credentials (RFC 6749 §2.3.1). Unless a method is configured, a rejected client
+    /// tries the other one, because a provider that offers both may allow each client only one.
     pub(super) async fn post(
         &self,
         endpoint: &str,
@@ -225,17 +240,40 @@ impl Provider {
         pairs: &[(&str, &str)],
         services: &Services,
     ) -> Result<http::Response<Bytes>, PostError> {
-        let url = secure_url(endpoint).ok_or(PostError::Insecure)?;
-        let mut request = http::Request::builder().method(Method::POST).uri(url);
-        request = request
-            .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-            .header(ACCEPT, "application/json");
         let methods = metadata.token_endpoint_auth_methods_supported.as_ref();
         let has_basic = methods
             .is_none_or(|methods| methods.iter().any(|method| method == "client_secret_basic"));
         let uses_basic = client.authentication.map_or(has_basic, |chosen| {
             chosen == ClientAuthentication::ClientSecretBasic
         });
+        let send = |uses_basic| self.send(endpoint, client, uses_basic, pairs, services);
+        let response = send(uses_basic).await?;
+        if client.authentication.is_some() || client.secret.is_none() || !rejects_client(&response)
+        {
+            return Ok(response);
+        }
+        let second = send(!uses_basic).await?;
+        // Any other error may be about the method, and must not end a session.
+        let is_accepted = match error_code(&second) {
+            Some(code) => code == "invalid_grant",
+            None => second.status().is_success(),
+        };
+        Ok(if is_accepted { second } else { response })
+    }
+
+    async fn send(
+        &self,
+        endpoint: &str,
+        client: Client<'_>,
+        uses_basic: bool,
+        pairs: &[(&str, &str)],
+        services: &Services,
+    ) -> Result<http::Response<Bytes>, PostError> {
+        let url = secure_url(endpoint).ok_or(PostError::Insecure)?;
+        let mut request = http::Request::builder().method(Method::POST).uri(url);
+        request = request
+            .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
+            .header(ACCEPT, "application/json");
         let mut pairs = pairs.to_vec();
         match client.secret {
             Some(secret) if uses_basic => {

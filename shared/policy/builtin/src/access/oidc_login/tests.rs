@@ -47,6 +47,7 @@ struct Provider {
     reply: RefCell<(u16, Value)>,
     forms: RefCell<Vec<String>>,
     names_issuer: Cell<bool>,
+    rejects_basic: Cell<bool>,
 }
 
 impl HttpClient for Provider {
@@ -58,6 +59,8 @@ impl HttpClient for Provider {
                                   "end_session_endpoint": logout, "revocation_endpoint": revoke,
                                   "authorization_response_iss_parameter_supported": self.names_issuer.get()});
             (200, metadata)
+        } else if self.rejects_basic.get() && call.request.headers().contains_key("authorization") {
+            (401, json!({"error": "invalid_client"}))
         } else {
             self.forms
                 .borrow_mut()
@@ -569,6 +572,17 @@ fn the_client_authenticates_as_configured() {
             Vec::from_iter(forms.iter().map(|form| form.ends_with("&client_secret=s"))),
             [is_in_form; 2]
         );
+    }
+}
+
+#[test]
+fn a_rejected_client_tries_the_form_unless_its_method_is_configured() {
+    for (method, expected) in [(None, 302), (Some("client_secret_basic"), 503)] {
+        let mut browser = Browser::new();
+        browser.configuration["clientAuthentication"] = method.into();
+        browser.provider.rejects_basic.set(true);
+        let callback = browser.start("a", json!({}));
+        assert_eq!(browser.get(&callback).status, expected);
     }
 }
 
