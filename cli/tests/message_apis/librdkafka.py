@@ -5,7 +5,7 @@ import sys
 import time
 
 from confluent_kafka import Consumer, ConsumerGroupState, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, NewTopic
+from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 
 SERVERS, COMMAND, TOPIC = sys.argv[1:4]
 CLUSTER = {"bootstrap.servers": SERVERS}
@@ -19,10 +19,16 @@ def until(condition):
         time.sleep(0.05)
 
 
-def create(partitions):
+def create(partitions, cleanup="delete"):
     admin = AdminClient(CLUSTER)
-    admin.create_topics([NewTopic(TOPIC, int(partitions))])[TOPIC].result(120)
+    admin.create_topics([NewTopic(TOPIC, int(partitions), config={"cleanup.policy": cleanup})])[TOPIC].result(120)
     until(lambda: TOPIC in admin.list_topics(timeout=120).topics)
+
+
+def grow(partitions):
+    admin = AdminClient(CLUSTER)
+    admin.create_partitions([NewPartitions(TOPIC, int(partitions))])[TOPIC].result(120)
+    until(lambda: len(admin.list_topics(timeout=120).topics[TOPIC].partitions) == int(partitions))
 
 
 def produce(first, end, partitions, compression="none", size="0"):
@@ -46,7 +52,7 @@ def produce_records(*records):
     producer = Producer(CLUSTER)
     for record in map(json.loads, records):
         key = record.pop("key", "").encode("latin-1") or None
-        headers = [(name, value.encode("latin-1")) for name, value in record.pop("headers", {}).items()]
+        headers = [(name, value and value.encode("latin-1")) for name, value in record.pop("headers", {}).items()]
         timestamp = int(time.time() * 1000) + record.pop("shift_ms", 0)
         producer.produce(TOPIC, key=key, headers=headers, timestamp=timestamp, **record)
     sys.exit(producer.flush(120))
@@ -108,6 +114,16 @@ def read_all():
     consumer.close()
     headers = [{name: value.decode() for name, value in record.headers() or []} for record in records]
     print(json.dumps([[(r.key() or b"").decode(), r.value().decode(), h] for r, h in zip(records, headers, strict=True)]))
+
+
+def first_bytes():
+    """Prints the key and the headers of the first record, in hexadecimal."""
+    consumer = Consumer({**CLUSTER, "group.id": "read-all", "enable.auto.commit": False})
+    consumer.assign([TopicPartition(TOPIC, 0, 0)])
+    [record] = consumer.consume(1, 120)
+    consumer.close()
+    headers = {name: None if value is None else value.hex() for name, value in record.headers()}
+    print(json.dumps({"key": record.key().hex(), **headers}))
 
 
 def committed(group, partitions):

@@ -9,6 +9,7 @@ mod flows;
 pub(crate) mod kafka;
 mod kafka_cluster;
 mod kafka_delivery;
+mod kafka_growth;
 mod kafka_positions;
 mod lifecycle;
 mod mqtt;

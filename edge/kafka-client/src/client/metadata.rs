@@ -128,11 +128,11 @@ impl MetadataCache {
         i32::try_from(topic.leaders.len()).ok()
     }
 
-    fn listing(&self) -> Option<Vec<TopicName>> {
+    fn listing(&self, age_max: Duration) -> Option<Vec<TopicName>> {
         let listing = self.listing.borrow();
         let (names, _) = listing
             .as_ref()
-            .filter(|(_, fetched)| fetched.elapsed() <= USUAL_AGE)?;
+            .filter(|(_, fetched)| fetched.elapsed() <= age_max)?;
         Some(names.clone())
     }
 
@@ -247,8 +247,11 @@ impl Client {
             .await;
     }
 
-    /// Returns the names of all topics except the internal ones.
-    pub(crate) async fn topic_names(&self) -> Result<Vec<TopicName>, ClientError> {
+    /// Returns the names of all topics except the internal ones, as fetched within `age_max`.
+    pub(crate) async fn topic_names(
+        &self,
+        age_max: Duration,
+    ) -> Result<Vec<TopicName>, ClientError> {
         let fetch = async || {
             let response = self
                 .send_to_any(&MetadataRequest::default().with_topics(None))
@@ -266,7 +269,7 @@ impl Client {
                 .replace(Some((names.clone(), Instant::now())));
             Ok(names)
         };
-        self.cached_or_fetched(|| self.metadata.listing(), fetch)
+        self.cached_or_fetched(|| self.metadata.listing(age_max), fetch)
             .await
     }
 

@@ -40,11 +40,20 @@ const JOIN_TIMEOUT: Duration = Duration::from_secs(305);
 /// Short, so that one lost request does not cost the session.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(6);
 
+/// What a group has committed for some partitions.
+pub(super) struct Committed {
+    pub(super) offsets: Offsets,
+    /// Whether a member with the same pattern has committed one of them.
+    pub(super) has_pattern: bool,
+}
+
 /// One member of a group.
 #[derive(Debug)]
 pub(super) struct Group {
     client: Rc<Client>,
     id: GroupId,
+    /// The metadata of its commits, if it reads a pattern.
+    pub(super) pattern_digest: Option<Text>,
     coordinator: RefCell<Option<Address>>,
     /// Empty before the first join.
     member: RefCell<Text>,
@@ -54,10 +63,11 @@ pub(super) struct Group {
 }
 
 impl Group {
-    pub(super) fn new(client: Rc<Client>, id: String) -> Self {
+    pub(super) fn new(client: Rc<Client>, id: String, pattern_digest: Option<String>) -> Self {
         Self {
             client,
             id: GroupId(id.into()),
+            pattern_digest: pattern_digest.map(Text::from),
             coordinator: RefCell::default(),
             member: RefCell::default(),
             generation: Cell::new(-1),
@@ -156,6 +166,7 @@ impl Group {
                 OffsetCommitRequestPartition::default()
                     .with_partition_index(partition.index)
                     .with_committed_offset(*offset)
+                    .with_committed_metadata(Some(self.pattern_digest.clone().unwrap_or_default()))
                     .with_committed_leader_epoch(self.leader_epoch(partition)),
             )
         });
@@ -181,7 +192,10 @@ impl Group {
     }
 
     /// Returns the committed offsets of those partitions that have one.
-    pub(super) async fn committed(&self, partitions: &[Partition]) -> Result<Offsets, ClientError> {
+    pub(super) async fn committed(
+        &self,
+        partitions: &[Partition],
+    ) -> Result<Committed, ClientError> {
         let parts = partitions
             .iter()
             .map(|partition| (partition, partition.index));
@@ -201,9 +215,11 @@ impl Group {
                     .chain([response.error_code]),
             )
         });
-        let mut offsets = Offsets::new();
+        let (mut offsets, mut has_pattern) = (Offsets::new(), false);
         for topic in sending.await?.topics {
             for found in &topic.partitions {
+                has_pattern |=
+                    self.pattern_digest.is_some() && found.metadata == self.pattern_digest;
                 // Copied, because a slice would keep the whole response in memory.
                 let partition = Partition {
                     topic: topic_name(&topic.name),
@@ -221,7 +237,10 @@ impl Group {
                 );
             }
         }
-        Ok(offsets)
+        Ok(Committed {
+            offsets,
+            has_pattern,
+        })
     }
 
     /// Returns -1 if it is unknown.

@@ -37,8 +37,7 @@ impl Client {
         topics: &Topics,
         level: IsolationLevel,
     ) -> Result<String, ClientError> {
-        let partitions = topics.partitions(self).await?;
-        self.refresh(&partitions, FRESH).await;
+        let partitions = topics.current_partitions(self).await?;
         let (ends, mut text) = (
             list_offsets(self, &partitions, Place::Latest(level)).await?,
             String::new(),

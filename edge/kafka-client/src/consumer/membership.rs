@@ -101,13 +101,19 @@ impl Membership {
         let assigned = match shared.commits {
             Commits::Never => self.partitions.iter().cloned().collect(),
             Commits::BeforeDelivery | Commits::AfterAcknowledgement => {
+                self.start.check_group(&shared.group).await?;
                 shared.group.join(&self.partitions).await?
             }
         };
         let (offsets, uncommitted) = self.start.resolve(shared, assigned).await?;
         if shared.commits != Commits::Never {
-            // Otherwise the next member would start at the end again, and miss what arrived in between.
-            shared.group.commit(&uncommitted).await?;
+            // Otherwise the next member would start at the end again, and miss what arrived in between. Existing offsets may
+            // have the digest of another pattern.
+            let has_pattern = shared.group.pattern_digest.is_some();
+            shared
+                .group
+                .commit(if has_pattern { &offsets } else { &uncommitted })
+                .await?;
         }
         // The member that has the other partitions may be this client's broken connection, which acknowledges messages
         // that never arrive.

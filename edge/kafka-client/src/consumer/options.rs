@@ -1,12 +1,19 @@
 //! What a consumer reads, and when it commits.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use tidegate_kafka_codec::typed::{ResponseError, messages::TopicName};
 use tidegate_model::api::{IsolationLevel, OffsetReset};
 use tidegate_pattern::Pattern;
 
-use crate::{Client, ClientError, Cursor, Partition, client::USUAL_AGE, partition::topic_name};
+use crate::{
+    Client, ClientError, Cursor, Partition,
+    client::{FRESH, USUAL_AGE},
+    partition::topic_name,
+};
+
+/// How old the list of all topics may be when a consumer opens. It can be large, and every poll opens one.
+const LISTING_AGE: Duration = Duration::from_secs(1);
 
 /// The settings of one consumer.
 #[derive(Debug)]
@@ -17,7 +24,7 @@ pub struct ConsumerOptions {
     pub group: String,
     /// When offsets are committed.
     pub commits: Commits,
-    /// Where to start without a cursor and without committed offsets.
+    /// Where to start without a cursor, in topics that are new to the group.
     pub offset_reset: OffsetReset,
     /// Which records of transactions are read.
     pub isolation_level: IsolationLevel,
@@ -79,7 +86,7 @@ impl Topics {
                 Ok(partitions)
             }
             Self::Matching(pattern) => {
-                let names = client.topic_names().await?.into_iter();
+                let names = client.topic_names(USUAL_AGE).await?.into_iter();
                 existing_partitions(
                     client,
                     names
@@ -89,6 +96,27 @@ impl Topics {
                 .await
             }
         }
+    }
+
+    /// As [`Self::partitions`], after updating the cache: a partition that is not in the result counts as added later.
+    pub(super) async fn current_partitions(
+        &self,
+        client: &Client,
+    ) -> Result<Vec<Partition>, ClientError> {
+        if matches!(self, Self::Matching(_)) {
+            client.topic_names(LISTING_AGE).await?;
+        }
+        client.refresh(&self.partitions(client).await?, FRESH).await;
+        self.partitions(client).await
+    }
+
+    /// Returns the metadata with which commits record that a group reads this pattern.
+    pub(super) fn pattern_digest(&self) -> Option<String> {
+        let Self::Matching(pattern) = self else {
+            return None;
+        };
+        let digest = blake3::hash(pattern.as_str().as_bytes()).to_hex();
+        Some(format!("tidegate-pattern:{}", &digest[..16]))
     }
 
     /// Whether a topic that is missing may appear in a moment.

@@ -103,13 +103,15 @@ impl Consumer {
             }
             other => other.is_transient(),
         };
-        let prepare = async || {
-            Start::prepare(client, &options, &options.topics.partitions(client).await?).await
-        };
+        let prepare = async || Start::prepare(client, &options).await;
         let start = retry(OPEN_RETRY, is_retriable, prepare).await?;
         let shared = Rc::new(AssignmentState {
             client: Rc::clone(client),
-            group: Group::new(Rc::clone(client), options.group),
+            group: Group::new(
+                Rc::clone(client),
+                options.group,
+                options.topics.pattern_digest(),
+            ),
             commits: options.commits,
             fetch_bytes_max: options.fetch_bytes_max,
             offset_reset: options.offset_reset,

@@ -7,11 +7,11 @@ use tidegate_model::api::{IsolationLevel, OffsetReset};
 use super::{
     Commits, ConsumerOptions,
     assignment::AssignmentState,
+    group::Group,
     list_offsets::{Place, list_offsets},
 };
 use crate::{
     Client, ClientError, Cursor, Partition,
-    client::FRESH,
     partition::{Offsets, TopicTag},
 };
 
@@ -24,6 +24,8 @@ pub(super) struct Start {
     reads_committed: bool,
     /// The ends of the partitions when the consumer was opened, so that it misses nothing while it joins.
     pub(super) latest: Offsets,
+    /// Whether `latest` has only the topics that are new to the group.
+    is_group_checked: bool,
     /// Whether a partition without any of these starts at its oldest record, instead of failing.
     may_reset: bool,
 }
@@ -33,14 +35,13 @@ impl Start {
     pub(super) async fn prepare(
         client: &Client,
         options: &ConsumerOptions,
-        partitions: &[Partition],
     ) -> Result<Self, ClientError> {
-        // Positions get the tags of their topics from the cache.
-        client.refresh(partitions, FRESH).await;
+        let partitions = &options.topics.current_partitions(client).await?;
         let mut start = Self {
             seeks: Offsets::new(),
             reads_committed: options.commits != Commits::Never || options.cursor.is_some(),
             latest: Offsets::new(),
+            is_group_checked: false,
             may_reset: options.offset_reset != OffsetReset::None,
         };
         match &options.cursor {
@@ -59,6 +60,23 @@ impl Start {
         Ok(start)
     }
 
+    /// Forgets the ends of the topics that the group already reads. Members commit every partition when they get it, so one
+    /// without an offset has been added since.
+    ///
+    /// Call it before the first join. Afterwards, the first commit of another member would make a new group look known.
+    pub(super) async fn check_group(&mut self, group: &Group) -> Result<(), ClientError> {
+        if self.is_group_checked || self.latest.is_empty() {
+            return Ok(());
+        }
+        let partitions = Vec::from_iter(self.latest.keys().cloned());
+        let committed = group.committed(&partitions).await?;
+        let known = BTreeSet::from_iter(committed.offsets.keys().map(|partition| &partition.topic));
+        self.latest
+            .retain(|partition, _| !committed.has_pattern && !known.contains(&partition.topic));
+        self.is_group_checked = true;
+        Ok(())
+    }
+
     /// Returns the offsets for an assignment, and those of them that the group has not committed.
     pub(super) async fn resolve(
         &self,
@@ -71,7 +89,7 @@ impl Start {
             .cloned()
             .collect();
         let committed = match self.reads_committed && !unknown.is_empty() {
-            true => shared.group.committed(&unknown).await?,
+            true => shared.group.committed(&unknown).await?.offsets,
             false => Offsets::new(),
         };
         let (mut offsets, mut missing) = (Offsets::new(), Vec::new());
@@ -85,7 +103,7 @@ impl Start {
                 None => return Err(ClientError::NoOffset(partition.to_string().into())),
             }
         }
-        // Also with `latest`: the partition is newer than the consumer, and so are all its records.
+        // Also with `latest`: the partition is newer than the consumer or its group, and so are all its records.
         offsets.extend(list_offsets(&shared.client, &missing, Place::Earliest).await?);
         let mut uncommitted = offsets.clone();
         uncommitted.retain(|partition, _| !committed.contains_key(partition));
