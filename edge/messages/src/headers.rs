@@ -13,6 +13,11 @@ pub(crate) fn encoded(name: &str, value: &[u8]) -> (String, String) {
     (format!("{name}-base64"), STANDARD.encode(value))
 }
 
+/// Whether bytes are text without control characters. A small binary number is valid UTF-8, but XML and SSE would change it.
+pub(crate) fn is_printable(bytes: &[u8]) -> bool {
+    std::str::from_utf8(bytes).is_ok_and(|text| !text.contains(char::is_control))
+}
+
 /// Returns the headers as text. A value that is not UTF-8, or has a character that is not `is_allowed`, is [`encoded`].
 pub(crate) fn texts(
     message: &Message,

@@ -61,7 +61,8 @@ pub(super) fn write_message(out: &mut String, message: &Message, options: SseOpt
         }
     }
     if options.shows_headers {
-        headers::texts(message, |_| true).for_each(|(name, value)| comment(&name, &value));
+        headers::texts(message, |character| !matches!(character, '\r' | '\n'))
+            .for_each(|(name, value)| comment(&name, &value));
     }
     out.push('\n');
 }

@@ -13,7 +13,7 @@ use tidegate_policy::{Headers, Message};
 
 use crate::{
     endpoint::{self, Position},
-    headers::{TOMBSTONE, encoded},
+    headers::{TOMBSTONE, encoded, is_printable},
 };
 
 /// Further headers of a message are dropped. Servers accept about 100 in all.
@@ -85,10 +85,11 @@ pub(super) fn collect<'a>(headers: impl Iterator<Item = (&'a str, &'a [u8])>) ->
 
 /// Returns the headers of a message, with those of the subscription in place of any that have the same name.
 pub(super) fn merged(message: &Message, subscription: &HeaderMap) -> HeaderMap {
+    // Servers trim values and decode them as text, so some that HTTP can carry are sent in both forms.
     let binary = message
         .headers
         .iter()
-        .filter(|(_, value)| HeaderValue::from_bytes(value).is_err());
+        .filter(|(_, value)| !is_printable(value) || value.trim_ascii().len() < value.len());
     let binary = Vec::from_iter(binary.map(|(name, value)| encoded(name, value)));
     let plain = message
         .headers

@@ -152,11 +152,9 @@ impl Reader {
         let mut message = Box::new(Message::new(content, &*self.time_and_random));
         message.id = self.id();
         message.source_timestamp_ms = u64::try_from(timestamp_ms).unwrap_or(message.timestamp_ms);
-        message.headers = record
-            .headers
-            .into_iter()
-            .map(|header| (text(&header.name), header.value.unwrap_or_default()))
-            .collect();
+        for header in record.headers {
+            message.headers.append_raw(&header.name, header.value);
+        }
         let key = record.key.as_ref().map(|key| ("key", text(key).into()));
         let place = [
             ("topic", partition.topic.as_str().into()),
@@ -168,10 +166,7 @@ impl Reader {
             .chain(place)
             .map(|(name, value)| (Text::constant(name), value))
             .collect();
-        let binary = record
-            .key
-            .iter()
-            .filter(|key| std::str::from_utf8(key).is_err());
+        let binary = record.key.iter().filter(|key| !headers::is_printable(key));
         message.metadata.extend(
             binary
                 .map(|key| headers::encoded("key", key))

@@ -1,6 +1,9 @@
 //! The headers of a message.
 
-use std::borrow::Cow;
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, VecDeque},
+};
 
 use bytes::Bytes;
 use tidegate_expression::Text;
@@ -15,6 +18,8 @@ struct Header {
     value: Bytes,
     /// Whether the client that publishes the message has sent it.
     is_received: bool,
+    /// The name and the value in a Kafka record, if the name is not UTF-8 or the value is null.
+    raw: Option<Box<(Bytes, Option<Bytes>)>>,
 }
 
 impl MessageHeaders {
@@ -37,7 +42,50 @@ impl MessageHeaders {
             name: name.into(),
             value: value.into(),
             is_received: false,
+            raw: None,
         });
+    }
+
+    /// Adds a header of a Kafka record. Only [`Self::raw`] tells a null value from an empty one.
+    pub fn append_raw(&mut self, name: &Bytes, value: Option<Bytes>) {
+        let text = String::from_utf8_lossy(name);
+        let is_inexact = value.is_none() || matches!(text, Cow::Owned(_));
+        self.0.push(Header {
+            name: Text::from(&*text),
+            raw: is_inexact.then(|| Box::new((name.clone(), value.clone()))),
+            value: value.unwrap_or_default(),
+            is_received: false,
+        });
+    }
+
+    /// Iterates over names and values for a Kafka record.
+    pub fn raw(&self) -> impl Iterator<Item = (Bytes, Option<Bytes>)> {
+        self.0.iter().map(|header| match header.raw.as_deref() {
+            Some(raw) => raw.clone(),
+            None => (
+                Bytes::copy_from_slice(header.name.as_bytes()),
+                Some(header.value.clone()),
+            ),
+        })
+    }
+
+    /// Replaces all headers by an edited copy of [`Self::texts`]. Those that are unchanged keep their bytes.
+    pub fn replace_texts(&mut self, texts: &[(String, String)]) {
+        let mut before = BTreeMap::<_, VecDeque<_>>::new();
+        for header in self.0.drain(..) {
+            let text = (
+                header.name.to_lowercase(),
+                String::from_utf8_lossy(&header.value).into_owned(),
+            );
+            before.entry(text).or_default().push_back(header);
+        }
+        for (name, value) in texts {
+            let text = (name.to_lowercase(), value.clone());
+            match before.get_mut(&text).and_then(VecDeque::pop_front) {
+                Some(unchanged) => self.0.push(unchanged),
+                None => self.append(name.as_str(), value.clone()),
+            }
+        }
     }
 
     /// Replaces all values of a header.
@@ -96,6 +144,7 @@ impl<N: Into<Text>, V: Into<Bytes>> FromIterator<(N, V)> for MessageHeaders {
                     name: name.into(),
                     value: value.into(),
                     is_received: false,
+                    raw: None,
                 })
                 .collect(),
         )

@@ -12,9 +12,11 @@ pub(super) fn wrap(
     message: &mut Message,
     mut attributes: Map<String, Value>,
 ) -> Result<(), String> {
-    for (header, value) in message.headers.texts() {
-        if let Some(name) = attribute_name(header) {
-            attributes.entry(name).or_insert_with(|| value.into());
+    for (header, value) in message.headers.iter() {
+        if let Some(name) = attribute_name(header).filter(|name| !attributes.contains_key(name)) {
+            let text = std::str::from_utf8(value)
+                .map_err(|_binary| format!("the header {header} is not UTF-8"))?;
+            attributes.insert(name, text.into());
         }
     }
     if let Some(missing) = ["type", "source"]

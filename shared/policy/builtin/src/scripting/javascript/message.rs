@@ -60,7 +60,7 @@ impl MessageChanges {
             .filter(|(name, _)| !self.replaced_headers.contains(name))
             .collect();
         if let Some(headers) = &self.headers {
-            message.headers = headers.iter().cloned().collect();
+            message.headers.replace_texts(headers);
         }
         message.headers.mark_received(|name, value| {
             !received.is_empty() && received.contains(&key(name, value))
