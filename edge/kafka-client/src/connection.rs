@@ -140,6 +140,9 @@ impl Connection {
             .map_err(|error| failed(&error))?
             .map_err(|error| match error {
                 LoginError::Io(error) => failed(&error),
+                other if other.is_rejection() => {
+                    ClientError::LoginRejected(address.describe(other))
+                }
                 other => ClientError::Login(address.describe(other)),
             })?;
         connection.expires = lifetime.map(|lifetime| Instant::now() + lifetime.mul_f32(0.8));

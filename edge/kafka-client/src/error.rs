@@ -17,7 +17,10 @@ pub enum ClientError {
     /// The API has used up a share.
     #[error(transparent)]
     Overloaded(#[from] Shed),
-    /// The broker has not accepted the credentials.
+    /// The broker or the authorisation server has not accepted the credentials.
+    #[error("cannot log in: {0}")]
+    LoginRejected(Arc<str>),
+    /// The login has failed for another reason.
     #[error("cannot log in: {0}")]
     Login(Arc<str>),
     /// The broker has responded with an error code.

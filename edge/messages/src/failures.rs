@@ -46,7 +46,9 @@ impl From<EndpointError> for Box<Failure> {
         let internal = StatusCode::INTERNAL_SERVER_ERROR;
         let mut failure = match &error {
             EndpointError::Overloaded(shed) => return (*shed).into(),
-            EndpointError::Unreachable(_) | EndpointError::Disconnected(_) => failure(
+            EndpointError::Unreachable(_)
+            | EndpointError::LoginRejected(_)
+            | EndpointError::Disconnected(_) => failure(
                 internal,
                 error_keys::BROKER_CONNECTION_FAILED,
                 "Endpoint connection failed",
@@ -56,7 +58,7 @@ impl From<EndpointError> for Box<Failure> {
                 error_keys::SESSION_TAKEN_OVER,
                 "Another request with this client identifier has subscribed",
             ),
-            EndpointError::Rejected(_) => failure(
+            EndpointError::Rejected(_) | EndpointError::InvalidMessage(_) => failure(
                 internal,
                 error_keys::BROKER_REJECTED,
                 "The endpoint rejected the operation",

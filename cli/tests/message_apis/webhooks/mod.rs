@@ -2,6 +2,7 @@
 
 mod authentication;
 mod brokers;
+mod dead_letters;
 pub(crate) mod fixture;
 mod guards;
 mod leases;

@@ -60,6 +60,19 @@ pub enum LoginError {
     Unwritable(#[from] WriteError),
 }
 
+impl LoginError {
+    /// Whether the same credentials would fail again.
+    pub(crate) fn is_rejection(&self) -> bool {
+        matches!(
+            self,
+            Self::Rejected(_)
+                | Self::Mechanism { .. }
+                | Self::Credentials(_)
+                | Self::Token(TokenError::Status(400..=404))
+        )
+    }
+}
+
 impl BoundLogin {
     /// Logs in, or re-authenticates an existing connection. Returns the session lifetime, if the
     /// broker limits it.

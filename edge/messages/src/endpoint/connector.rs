@@ -159,6 +159,9 @@ pub(crate) enum EndpointError {
     /// Nothing was sent.
     #[error("{0}")]
     Unreachable(String),
+    /// Clients and failover treat it as [`Self::Unreachable`].
+    #[error("{0}")]
+    LoginRejected(String),
     /// The broker may have taken the message.
     #[error("{0}")]
     Disconnected(String),
@@ -166,6 +169,9 @@ pub(crate) enum EndpointError {
     SessionTakenOver,
     #[error("{0}")]
     Rejected(String),
+    /// The broker will never take this message, but may take others.
+    #[error("{0}")]
+    InvalidMessage(String),
     #[error("{0}")]
     InvalidConfiguration(String),
     #[error("invalid cursor: {0}")]
@@ -225,7 +231,10 @@ impl SubscriberKind {
 impl EndpointError {
     /// Whether another endpoint, or this one later, may succeed.
     pub(crate) fn is_outage(&self) -> bool {
-        matches!(self, Self::Unreachable(_) | Self::Disconnected(_))
+        matches!(
+            self,
+            Self::Unreachable(_) | Self::LoginRejected(_) | Self::Disconnected(_)
+        )
     }
 
     pub(super) fn unreachable(cause: impl Display) -> Self {

@@ -121,6 +121,10 @@ impl Server {
         connect(&self.host, self.port, tls).await
     }
 
+    pub(super) fn login_rejected(&self, cause: impl std::fmt::Display) -> EndpointError {
+        EndpointError::LoginRejected(self.unreachable(cause).to_string())
+    }
+
     pub(super) fn unreachable(&self, cause: impl std::fmt::Display) -> EndpointError {
         EndpointError::unreachable(format_args!(
             "cannot connect to {}:{}: {cause}",

@@ -36,7 +36,7 @@ pub(super) async fn first_reachable<T>(
             Err(error) => last.insert(error),
         };
         tracing::debug!(%error, endpoint = &*route.endpoint.name, "attempt failed");
-        if !may_repeat && !matches!(error, EndpointError::Unreachable(_)) {
+        if !may_repeat && matches!(error, EndpointError::Disconnected(_)) {
             break;
         }
     }

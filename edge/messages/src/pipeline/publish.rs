@@ -1,9 +1,10 @@
 //! Takes the messages of a client to a broker.
 
-use std::{rc::Rc, sync::Arc};
+use std::{cell::Cell, rc::Rc, sync::Arc};
 
 use futures::future::try_join_all;
 use http::StatusCode;
+use tidegate_edge_core::error_keys;
 use tidegate_model::api::HTTP_POST;
 use tidegate_policy::{Attributes, Exchange, FailedConditions, Failure, Message, Reporting};
 
@@ -134,6 +135,9 @@ impl Publisher {
 }
 
 /// Publishes the current message as it is, without its steps. It is an error if no queue takes it.
+///
+/// No client sees the failure, so it tells whether to try again: an invalid message has a 4xx status, and it is no outage if
+/// every endpoint rejects the login.
 pub(crate) async fn publish_unprocessed(
     worker: &Rc<MessageWorker>,
     api: &Arc<MessageApi>,
@@ -141,12 +145,27 @@ pub(crate) async fn publish_unprocessed(
 ) -> Result<(), Box<Failure>> {
     let routes = routes(api, Operation::Publish, exchange, &worker.services(api)).await?;
     let message = exchange.message.as_deref().ok_or(EndpointError::TooLarge)?;
-    let attempt =
-        async |route: &Route| publish_on(worker, api, route, message, &exchange.attributes).await;
-    match first_reachable(api, &routes, true, attempt).await? {
-        (Published::Stored, _) => Ok(()),
-        (Published::Unroutable, _) => Err(EndpointError::Unroutable.into()),
+    let (rejected_logins, is_invalid) = (Cell::new(0), Cell::new(false));
+    let attempt = async |route: &Route| {
+        let result = publish_on(worker, api, route, message, &exchange.attributes).await;
+        match result {
+            Err(EndpointError::LoginRejected(_)) => rejected_logins.set(rejected_logins.get() + 1),
+            Err(EndpointError::InvalidMessage(_)) => is_invalid.set(true),
+            _ => {}
+        }
+        result
+    };
+    let mut failure: Box<Failure> = match first_reachable(api, &routes, true, attempt).await {
+        Ok((Published::Stored, _)) => return Ok(()),
+        Ok((Published::Unroutable, _)) => EndpointError::Unroutable.into(),
+        Err(failure) => failure,
+    };
+    if is_invalid.get() {
+        failure.status = StatusCode::UNPROCESSABLE_ENTITY;
+    } else if rejected_logins.get() == api.attempts_max() {
+        *failure = failure.with_key(error_keys::BROKER_REJECTED);
     }
+    Err(failure)
 }
 
 /// A message is stored if any of its topics has it.

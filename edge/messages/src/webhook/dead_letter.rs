@@ -1,6 +1,6 @@
 //! Publishes a message that cannot be delivered to the dead-letter endpoint.
 
-use http::StatusCode;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
 use tidegate_edge_core::clock::now_ms;
 use tidegate_policy::{Attributes, Message};
 
@@ -14,7 +14,7 @@ use crate::{
     endpoint::Position,
     failures::describe,
     observe::{AttemptOutcome, State},
-    pipeline::{FailedMessage, publish_unprocessed},
+    pipeline::{FailedMessage, Receipt, publish_unprocessed},
 };
 
 impl Deliverer<'_> {
@@ -29,13 +29,14 @@ impl Deliverer<'_> {
             ..
         }: FailedMessage,
     ) -> Result<(), Undelivered> {
-        let Some(message) = original else {
+        // No callback has seen it, so it can return to its broker also at `at-most-once`.
+        let fail = |receipt: Receipt, cause| {
             let position = receipt.position.to_string();
             let is_returned = receipt.give_back(reason, &failure, false);
-            return Err(Undelivered::failed(
-                describe(&failure),
-                is_returned.then_some(position),
-            ));
+            Undelivered::failed(cause, is_returned.then_some(position))
+        };
+        let Some(message) = original else {
+            return Err(fail(receipt, describe(&failure)));
         };
         let attempt = Attempt {
             webhook_id: webhook_id(
@@ -51,14 +52,20 @@ impl Deliverer<'_> {
             response: String::new(),
             outcome: AttemptOutcome::DeadLettered.name(),
         };
-        self.dead_letter(message, &receipt.position, &attempt, attempt.started_ms)
-            .await?;
+        let written = self
+            .dead_letter(message, &receipt.position, &attempt, attempt.started_ms)
+            .await;
+        if let Err(Undelivered::Failed(failed)) = written {
+            return Err(fail(receipt, failed.cause));
+        }
+        written?;
         receipt.settle(State::DeadLettered);
         self.task.state.record(attempt);
         Ok(())
     }
 
-    /// Tries until the endpoint has the message. `last` is its last attempt, and `first_ms` the time of its first.
+    /// Waits out an outage of the endpoint, and fails if that keeps rejecting the message. `last` is its last attempt, and
+    /// `first_ms` the time of its first.
     pub(super) async fn dead_letter(
         &self,
         mut message: Box<Message>,
@@ -91,7 +98,7 @@ impl Deliverer<'_> {
                     last.error,
                     describe(&failure)
                 );
-                if failure.status == StatusCode::PAYLOAD_TOO_LARGE {
+                if !retries.allow(&failure) {
                     return Err(Undelivered::failed(cause, self.blocking(position)));
                 }
                 self.task.report_outage(&cause);
@@ -127,6 +134,11 @@ impl Deliverer<'_> {
             ),
             ("partition", metadata(message, "partition")),
             ("offset", metadata(message, "offset")),
+            // Only Kafka has keys.
+            (
+                "key-base64",
+                message.key.as_ref().map(|key| STANDARD.encode(key)),
+            ),
         ];
         for (name, value) in headers {
             let name = format!("tidegate-dlq-{name}");

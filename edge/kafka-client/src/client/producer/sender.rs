@@ -95,6 +95,8 @@ pub(super) struct TopicSender {
     identity: Option<Identity>,
     /// Records without a key share a partition for one round, to make large batches.
     round: i32,
+    /// Whether the last round has waited in vain for the topic. The next fails at once, before its callers time out.
+    is_missing: bool,
 }
 
 impl TopicSender {
@@ -104,6 +106,7 @@ impl TopicSender {
             topic,
             identity: None,
             round: rand::random(),
+            is_missing: false,
         }
     }
 
@@ -154,7 +157,17 @@ impl TopicSender {
                 .partition_count(&self.topic, USUAL_AGE, true)
                 .await
         };
-        let count = retry(SETUP_RETRY, ClientError::is_transient, count).await?;
+        let is_missing = |error: &ClientError| {
+            matches!(
+                error,
+                ClientError::Broker(ResponseError::UnknownTopicOrPartition)
+            )
+        };
+        let is_retriable =
+            |error: &ClientError| error.is_transient() && !(self.is_missing && is_missing(error));
+        let count = retry(SETUP_RETRY, is_retriable, count).await;
+        self.is_missing = count.as_ref().is_err_and(is_missing);
+        let count = count?;
         if let Some(identity) = self.identity.take() {
             return Ok((count, identity));
         }
@@ -257,7 +270,7 @@ impl TopicSender {
 
         let result = retry(
             DELIVERY_RETRY,
-            |error| error.is_retriable() && is_awaited(),
+            |error| error.is_retriable() && !is_caused_by_a_record(error) && is_awaited(),
             attempt,
         )
         .await;
@@ -304,6 +317,7 @@ impl TopicSender {
     }
 }
 
+/// Before Kafka 2.4, brokers report an invalid record as corrupt.
 fn is_caused_by_a_record(error: &ClientError) -> bool {
     matches!(
         error,
@@ -311,6 +325,7 @@ fn is_caused_by_a_record(error: &ClientError) -> bool {
             ResponseError::MessageTooLarge
                 | ResponseError::RecordListTooLarge
                 | ResponseError::InvalidRecord
+                | ResponseError::CorruptMessage
         )
     )
 }

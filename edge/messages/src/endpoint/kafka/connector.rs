@@ -196,6 +196,12 @@ fn record_key(message: &Message, attributes: &Attributes) -> Result<Option<Bytes
             return Ok(Some(key.into()));
         }
         if let Some(key) = text(RECORD_KEY) {
+            // Expressions replace bytes that are not UTF-8, which would merge different keys.
+            if key.contains(char::REPLACEMENT_CHARACTER) {
+                return Err(EndpointError::invalid(
+                    "recordKey is made from bytes that are not UTF-8; use recordKeyBase64",
+                ));
+            }
             return Ok(Some(Bytes::copy_from_slice(key.as_bytes())));
         }
     }
@@ -272,17 +278,20 @@ impl Connector for KafkaConnector {
             if topic.is_empty() {
                 return Err(EndpointError::invalid("the producer has no topic"));
             }
-            let headers = message.headers.iter().map(|(name, value)| Header {
-                name: Bytes::copy_from_slice(name.as_bytes()),
-                value: Some(value.clone()),
-            });
+            let headers = message
+                .headers
+                .raw()
+                .map(|(name, value)| Header { name, value });
             let record = Record {
                 key: record_key(message, attributes)?,
                 value: message.content.bytes().cloned(),
                 headers: headers.collect(),
                 ..Record::default()
             };
-            self.client.produce(topic, record).await?;
+            self.client
+                .produce(topic, record)
+                .await
+                .map_err(publish_error)?;
             Ok(Published::Stored)
         }
         .boxed_local()
@@ -305,11 +314,23 @@ impl Connector for KafkaConnector {
     }
 }
 
+fn publish_error(error: ClientError) -> EndpointError {
+    match error {
+        ClientError::Broker(ResponseError::InvalidRecord | ResponseError::CorruptMessage) => {
+            EndpointError::InvalidMessage(format!(
+                "{error}, as it does if a record for a compacted topic has no key"
+            ))
+        }
+        other => other.into(),
+    }
+}
+
 impl From<ClientError> for EndpointError {
     fn from(error: ClientError) -> Self {
         match &error {
             ClientError::Overloaded(shed) => Self::Overloaded(*shed),
             ClientError::Connect(_) | ClientError::Login(_) => Self::unreachable(error),
+            ClientError::LoginRejected(_) => Self::LoginRejected(error.to_string()),
             ClientError::InvalidCursor(reason) => Self::InvalidCursor(reason.to_string()),
             ClientError::Broker(
                 ResponseError::MessageTooLarge | ResponseError::RecordListTooLarge,

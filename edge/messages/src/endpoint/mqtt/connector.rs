@@ -4,8 +4,9 @@ use std::{rc::Rc, sync::Arc};
 
 use futures::{FutureExt as _, future::LocalBoxFuture};
 use rumqttc::{
-    AckMode, AsyncClient, Event, EventLoop, MqttOptions as ClientOptions, Packet, Publish,
-    PublishNoticeError, PublishOptions, PublishProperties, QoS, RetainForwardRule, SubscribeFilter,
+    AckMode, AsyncClient, ConnectReturnCode, ConnectionError, Event, EventLoop,
+    MqttOptions as ClientOptions, Packet, Publish, PublishNoticeError, PublishOptions,
+    PublishProperties, QoS, RetainForwardRule, SubscribeFilter,
 };
 use tidegate_edge_core::compile::ApiRejection;
 use tidegate_expression::{Text, TimeAndRandom};
@@ -125,9 +126,13 @@ impl Mqtt {
             .map_err(EndpointError::invalid)?;
         let mut events = Box::new(events);
         loop {
-            if let Event::Incoming(Packet::ConnAck(accepted)) = Box::pin(events.poll())
-                .await
-                .map_err(|error| self.server.unreachable(error))?
+            if let Event::Incoming(Packet::ConnAck(accepted)) =
+                Box::pin(events.poll()).await.map_err(|error| match error {
+                    ConnectionError::ConnectionRefused(
+                        ConnectReturnCode::BadUserNamePassword | ConnectReturnCode::NotAuthorized,
+                    ) => self.server.login_rejected(error),
+                    _ => self.server.unreachable(error),
+                })?
             {
                 return Ok((
                     client,

@@ -175,6 +175,11 @@ fn scalar(value: &AMQPValue) -> Option<Vec<u8>> {
     Some(text.into_bytes())
 }
 
+/// Whether the broker has rejected the credentials (403) or the virtual host (530).
+pub(super) fn is_access_denied(error: &lapin::Error) -> bool {
+    matches!(error.kind(), ErrorKind::ProtocolError(cause) if matches!(cause.get_id(), 403 | 530))
+}
+
 /// The broker has no code for an oversized message.
 pub(super) fn publish_error(error: lapin::Error) -> EndpointError {
     if error.to_string().contains("message size ") {

@@ -2,7 +2,10 @@
 
 use std::{collections::HashMap, rc::Rc, sync::Arc};
 
-use fe2o3_amqp::{Connection, Sender, Session, sasl_profile::SaslProfile};
+use fe2o3_amqp::{
+    Connection, Sender, Session, connection::OpenError, sasl_profile::SaslProfile,
+    types::sasl::SaslCode,
+};
 use futures::{FutureExt as _, future::LocalBoxFuture};
 use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_expression::{Text, TimeAndRandom};
@@ -129,7 +132,13 @@ impl Solace {
             .sasl_profile(profile);
         let mut connection = Box::pin(builder.open_with_stream(stream))
             .await
-            .map_err(|error| server.unreachable(error))?;
+            .map_err(|error| match error {
+                OpenError::SaslError {
+                    code: SaslCode::Auth,
+                    ..
+                } => server.login_rejected(error),
+                _ => server.unreachable(error),
+            })?;
         let session = Box::pin(Session::begin(&mut connection))
             .await
             .map_err(|error| server.unreachable(error))?;
