@@ -7,6 +7,7 @@ use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::Bytes;
 use http::header::{ACCEPT, AUTHORIZATION};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Uri};
+use tidegate_model::api::SslOptions;
 use tidegate_policies::resources::{HttpContentConfig, InlineContentConfig, SchemaRegistryConfig};
 use tidegate_policy::{
     BoxFuture, CallOptions, ConfigError, ContentProvider, OutboundCall, ResourceError, Services,
@@ -46,6 +47,7 @@ pub(crate) struct HttpDocument {
     url: Uri,
     headers: HeaderMap,
     options: Arc<CallOptions>,
+    is_registry: bool,
 }
 
 impl HttpDocument {
@@ -68,6 +70,7 @@ impl HttpDocument {
             url: url.parse().map_err(|_invalid| {
                 ConfigError::new("url", format!("{url:?}"), "an absolute URL")
             })?,
+            is_registry: false,
             headers,
             options: Arc::new(CallOptions {
                 timeout: Duration::from_millis(timeout.clamp(1, TIMEOUT_MS_MAX)),
@@ -99,8 +102,10 @@ impl HttpDocument {
             url: url.parse().map_err(|_invalid| {
                 ConfigError::new("registryUrl", format!("{url:?}"), "an absolute URL")
             })?,
+            is_registry: true,
             headers,
             options: Arc::new(CallOptions {
+                ssl: config.ssl.clone().map(Arc::from),
                 timeout: Duration::from_millis(timeout.clamp(1, TIMEOUT_MS_MAX)),
                 ..CallOptions::default()
             }),
@@ -124,6 +129,14 @@ impl HttpDocument {
 }
 
 impl ContentProvider for HttpDocument {
+    fn is_schema_registry(&self) -> bool {
+        self.is_registry
+    }
+
+    fn ssl(&self) -> Option<&SslOptions> {
+        self.options.ssl.as_deref()
+    }
+
     fn fetch<'a>(
         &'a self,
         reference: &'a str,
@@ -140,8 +153,7 @@ impl ContentProvider for HttpDocument {
                 .await?;
             match response.status() {
                 status if status.is_success() => Ok(response.into_body()),
-                // Only 404 is definitive; any other status may be temporary.
-                StatusCode::NOT_FOUND => Err(ResourceError::Unexpected("status 404".to_owned())),
+                StatusCode::NOT_FOUND => Err(ResourceError::NotFound(response.into_body())),
                 status => Err(ResourceError::Unavailable(format!("status {status}"))),
             }
         })

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use tidegate_edge_transport::upstream::tls_options;
 use tidegate_expression::{Text, Value, ValueMap};
 use tidegate_model::{ApiObject, api::Api};
 use tidegate_policy::ApiInfo;
@@ -46,6 +47,18 @@ pub(super) fn info_with_resources(
         path: error.path,
         message: error.reason,
     })?;
+    // A store that does not open fails the deployment, instead of every call.
+    for (index, resource) in api.resources.iter().enumerate() {
+        let provider = resources.content(&resource.name).ok();
+        if let Some(ssl) = provider.and_then(|provider| provider.ssl()) {
+            tls_options(ssl, &format!("resources[{index}].configuration")).map_err(|error| {
+                ApiRejection {
+                    path: error.path().to_owned(),
+                    message: error.to_string(),
+                }
+            })?;
+        }
+    }
     Ok(Arc::new(ApiInfo {
         resources: Arc::new(resources),
         targets: Arc::new(targets(api, scope)),

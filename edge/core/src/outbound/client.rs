@@ -18,7 +18,7 @@ use tidegate_edge_transport::{
     body::{Body, BodyError},
     upstream::{
         TargetError, TargetOptions, TlsOptions, UpstreamError, UpstreamPools, UpstreamTarget,
-        UpstreamVersion, Verification,
+        UpstreamVersion, Verification, tls_options,
     },
 };
 use tidegate_keystore::pem_certificates;
@@ -91,7 +91,8 @@ impl PooledClient {
         options: &Arc<CallOptions>,
     ) -> Result<Response<Bytes>, CallError> {
         let key = TargetKey::of(request.uri(), options)?;
-        let target = self.target(key)?;
+        let stores = self.open_stores(&key).await?;
+        let target = self.target(key, stores)?;
         let (mut parts, content) = request.into_parts();
         let path = parts.uri.path_and_query().cloned();
         parts.uri = Uri::from(path.unwrap_or(PathAndQuery::from_static("/")));
@@ -119,8 +120,26 @@ impl PooledClient {
         Ok(Response::from_parts(parts, content))
     }
 
+    /// Opens the trust and key stores of a target that is not cached.
+    async fn open_stores(&self, key: &TargetKey) -> Result<Option<TlsOptions>, CallError> {
+        let is_needed = || key.is_tls && !self.targets.borrow().contains_key(key);
+        let Some(ssl) = key.options.ssl.clone().filter(|_| is_needed()) else {
+            return Ok(None);
+        };
+        // They may be files, or need a slow key derivation.
+        let opened = tokio::task::spawn_blocking(move || tls_options(&ssl, "")).await;
+        let opened = opened.map_err(|error| CallError::Connect(error.to_string()))?;
+        opened
+            .map(Some)
+            .map_err(|error| CallError::Connect(error.to_string()))
+    }
+
     /// Returns the cached target for a key, creating it on first use.
-    fn target(&self, key: TargetKey) -> Result<Arc<UpstreamTarget>, CallError> {
+    fn target(
+        &self,
+        key: TargetKey,
+        stores: Option<TlsOptions>,
+    ) -> Result<Arc<UpstreamTarget>, CallError> {
         let now = self.clock.get() + 1;
         self.clock.set(now);
         let mut targets = self.targets.borrow_mut();
@@ -128,7 +147,9 @@ impl PooledClient {
             cached.last_used = now;
             return Ok(Arc::clone(&cached.target));
         }
-        let target = UpstreamTarget::intern(self.target_options(&key)?)
+        let mut options = self.target_options(&key)?;
+        options.tls = stores.or(options.tls.take());
+        let target = UpstreamTarget::intern(options)
             .map_err(|error| from_target_error(&error, &key.host))?;
         if targets.len() >= TARGETS_MAX {
             let oldest = targets.iter().min_by_key(|(_, cached)| cached.last_used);

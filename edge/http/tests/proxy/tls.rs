@@ -78,8 +78,15 @@ fn serve(config: Arc<ServerConfig>) -> String {
                     _ => break,
                 }
             }
-            let response =
-                "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 6\r\n\r\nsecret";
+            let body = if head.starts_with(b"GET /schemas/") {
+                r#"{"schema": "\"int\""}"#
+            } else {
+                "secret"
+            };
+            let response = format!(
+                "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}",
+                body.len()
+            );
             let _ = stream.write_all(response.as_bytes());
         }
     });
@@ -98,6 +105,20 @@ fn status(target: &str, ssl: &Value) -> u16 {
         "{response:?}"
     );
     response.status
+}
+
+/// Whether a step gets its schema from the registry at `target` with `ssl` settings.
+fn reaches_registry(target: &str, ssl: &Value) -> bool {
+    let mut definition = api("api", "/", &[target]);
+    let configuration = json!({"registryUrl": target, "ssl": ssl});
+    definition["resources"] = json!([{"name": "schemas", "type": "schema-registry-confluent", "configuration": configuration}]);
+    let conversion = json!({"conversion": "json-to-avro", "schemaLocation": "schema-registry", "resourceName": "schemas", "schemaId": 1});
+    definition["flows"] = json!([{
+        "request": [{"policy": "mock", "configuration": {"status": "200", "content": "1"}}],
+        "response": [{"policy": "avro-json", "configuration": conversion}],
+    }]);
+    let edge = Edge::serving(vec![definition]);
+    get(edge.address, "/", &[]).status == 200
 }
 
 fn trust_store(authority: &Authority) -> Value {
@@ -147,6 +168,11 @@ fn stores_authenticate_both_sides() {
         ),
     ] {
         assert_eq!(status(&target, &ssl), expected, "{claim}");
+        assert_eq!(
+            reaches_registry(&target, &ssl),
+            expected == 200,
+            "registry: {claim}"
+        );
     }
 }
 

@@ -6,10 +6,12 @@ use tidegate_model::{
     ApplicationDocument, Violation,
     api::{Api, KeyStore, SslOptions, StoreFormat, StoreSource, TrustStore, is_http_connector},
 };
+use tidegate_policies::resources::{ResourceConfig, find_resource};
 
 use crate::expressions::shared_config_path;
 
 pub(crate) fn check(api: &Api, violations: &mut Vec<Violation>) {
+    check_resources(api, violations);
     for (group_index, group) in api.endpoint_groups.iter().enumerate() {
         let group_path = format!("endpointGroups[{group_index}]");
         let endpoints = group.endpoints.iter().enumerate();
@@ -31,6 +33,24 @@ pub(crate) fn check(api: &Api, violations: &mut Vec<Violation>) {
                     violations.push(violation);
                 }
             }
+        }
+    }
+}
+
+/// The stores of a resource with expressions are opened on the edge.
+fn check_resources(api: &Api, violations: &mut Vec<Violation>) {
+    for (index, resource) in api.resources.iter().enumerate() {
+        if resource.enabled
+            && let Some(kind) = find_resource(&resource.kind)
+            && kind.has_expressions(&resource.configuration) == Ok(false)
+            && let Ok(ResourceConfig::SchemaRegistry(config)) =
+                (kind.parse)(&resource.configuration)
+            && let Some(ssl) = &config.ssl
+        {
+            violations.extend(unusable(ssl).map(|(name, expected)| {
+                let path = format!("resources[{index}].configuration.ssl.{name}");
+                Violation::new(path, "(not shown)", expected)
+            }));
         }
     }
 }

@@ -4,6 +4,7 @@ use std::{fmt, net::IpAddr, rc::Rc, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use thiserror::Error;
+use tidegate_model::api::SslOptions;
 
 use crate::{
     budget::{ApiShares, Shed},
@@ -70,6 +71,8 @@ pub struct CallOptions {
     pub verify_peer: bool,
     /// PEM certificates trusted besides the system's.
     pub trusted_certificates: Option<Arc<str>>,
+    /// Trust and key stores, which replace `verify_peer` and `trusted_certificates`.
+    pub ssl: Option<Arc<SslOptions>>,
 }
 
 impl Default for CallOptions {
@@ -84,6 +87,7 @@ impl Default for CallOptions {
             tolerates_duplicates: false,
             verify_peer: true,
             trusted_certificates: None,
+            ssl: None,
         }
     }
 }

@@ -2,17 +2,27 @@
 //!
 //! The traits are the contract; implementations live in the edge, where connections are.
 
-use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
+use std::{
+    any::Any,
+    collections::BTreeMap,
+    fmt,
+    sync::{Arc, OnceLock},
+    time::Duration,
+};
 
 use bytes::Bytes;
 use thiserror::Error;
 use tidegate_expression::Value;
+use tidegate_model::api::SslOptions;
 
 use crate::{budget::Shed, future::BoxFuture, outbound::CallError, services::Services};
 
 /// The enabled resources of one API by name.
 #[derive(Clone, Debug, Default)]
-pub struct Resources(BTreeMap<String, Resource>);
+pub struct Resources {
+    by_name: BTreeMap<String, Resource>,
+    schema_caches: OnceLock<Arc<dyn Any + Send + Sync>>,
+}
 
 /// One resource.
 #[derive(Clone, Debug)]
@@ -117,6 +127,16 @@ pub trait ContentProvider: Send + Sync + fmt::Debug {
         reference: &'a str,
         services: &'a Services,
     ) -> BoxFuture<'a, Result<Bytes, ResourceError>>;
+
+    /// Returns whether the resource is declared as a schema registry.
+    fn is_schema_registry(&self) -> bool {
+        false
+    }
+
+    /// Returns the resource's own TLS settings.
+    fn ssl(&self) -> Option<&SslOptions> {
+        None
+    }
 }
 
 /// Why a resource request failed.
@@ -136,6 +156,9 @@ pub enum ResourceError {
     /// Its backend returned an unexpected response.
     #[error("unexpected response: {0}")]
     Unexpected(String),
+    /// A content provider got status 404 with this body, from its backend or from a proxy in front of it.
+    #[error("unexpected response: status 404")]
+    NotFound(Bytes),
     /// The request was shed.
     #[error(transparent)]
     Overloaded(#[from] Shed),
@@ -153,7 +176,25 @@ impl From<CallError> for ResourceError {
 impl Resources {
     /// Adds a resource. If the name is taken, the existing one is kept.
     pub fn insert(&mut self, name: impl Into<String>, resource: Resource) {
-        self.0.entry(name.into()).or_insert(resource);
+        self.by_name.entry(name.into()).or_insert(resource);
+    }
+
+    /// Returns all content providers with their names.
+    pub fn contents(&self) -> impl Iterator<Item = (&str, &Arc<dyn ContentProvider>)> {
+        self.by_name
+            .iter()
+            .filter_map(|(name, resource)| match resource {
+                Resource::Content(provider) => Some((name.as_str(), provider)),
+                _ => None,
+            })
+    }
+
+    /// Returns the compiled schemas that all steps of the API share. The policies define their type, and `create`
+    /// them on first use; a call with another type gets `None`.
+    pub fn schema_caches<T: Any + Send + Sync>(&self, create: impl FnOnce() -> T) -> Option<&T> {
+        self.schema_caches
+            .get_or_init(|| Arc::new(create()))
+            .downcast_ref()
     }
 
     /// Returns the cache of that name.
@@ -161,7 +202,7 @@ impl Resources {
     /// # Errors
     /// There is no resource of the name, or it is another kind; so for the other lookups.
     pub fn cache(&self, name: &str) -> Result<&Arc<dyn Cache>, ResourceError> {
-        match self.0.get(name) {
+        match self.by_name.get(name) {
             Some(Resource::Cache(cache)) => Ok(cache),
             _ => Err(unknown("cache", name)),
         }
@@ -172,7 +213,7 @@ impl Resources {
     /// # Errors
     /// See [`Resources::cache`].
     pub fn oauth2(&self, name: &str) -> Result<&Arc<dyn OAuth2Provider>, ResourceError> {
-        match self.0.get(name) {
+        match self.by_name.get(name) {
             Some(Resource::OAuth2(provider)) => Ok(provider),
             _ => Err(unknown("oauth2", name)),
         }
@@ -186,7 +227,7 @@ impl Resources {
         &self,
         name: &str,
     ) -> Result<&Arc<dyn AuthenticationProvider>, ResourceError> {
-        match self.0.get(name) {
+        match self.by_name.get(name) {
             Some(Resource::Authentication(provider)) => Ok(provider),
             _ => Err(unknown("authentication provider", name)),
         }
@@ -197,7 +238,7 @@ impl Resources {
     /// # Errors
     /// See [`Resources::cache`].
     pub fn content(&self, name: &str) -> Result<&Arc<dyn ContentProvider>, ResourceError> {
-        match self.0.get(name) {
+        match self.by_name.get(name) {
             Some(Resource::Content(provider)) => Ok(provider),
             _ => Err(unknown("content provider", name)),
         }

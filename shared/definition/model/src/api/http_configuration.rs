@@ -1,12 +1,15 @@
 //! The configuration of `http-proxy` endpoints with its defaults.
 
+use std::hash::{Hash, Hasher};
+
 use serde_json::Value;
 
 use super::fields::{header, http, http_address, http_connection, proxy, ssl, store};
 use crate::{
     limits,
-    read::{JsonCursor, Label},
+    read::{JsonCursor, Label, ViolationCollector},
     secret::Secret,
+    violation::Violation,
 };
 
 /// Everything an `http-proxy` endpoint needs to reach its backend.
@@ -340,7 +343,25 @@ impl HttpProxy {
     }
 }
 
+/// Leaves out the stores, which are long and secret.
+impl Hash for SslOptions {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.hostname_verifier, self.trust_all).hash(state);
+    }
+}
+
 impl SslOptions {
+    /// Reads the field `ssl` of a plugin's configuration; `None` if it has only defaults.
+    ///
+    /// # Errors
+    /// Returns the invalid fields.
+    pub fn of_plugin(ssl: &Value) -> Result<Option<Self>, Vec<Violation>> {
+        let collector = ViolationCollector::default();
+        let options = Self::read(&JsonCursor::new(ssl, "ssl", &collector));
+        let defaults = Self::read(&JsonCursor::root(&Value::Null, &collector));
+        collector.finish((options != defaults).then_some(options))
+    }
+
     pub(crate) fn read(at: &JsonCursor<'_>) -> Self {
         let store = |name: &str, old_name: &str| {
             at.field(name)

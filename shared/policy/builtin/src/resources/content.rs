@@ -2,9 +2,13 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
-use tidegate_model::Secret;
+use tidegate_model::{Secret, api::SslOptions};
 
-use super::{CallHeader, fields::secret};
+use super::{
+    CallHeader,
+    fields::secret,
+    ssl::{Ssl, ssl_options},
+};
 use crate::configuration::null_as_default;
 
 /// A document written into the definition.
@@ -24,6 +28,10 @@ pub struct SchemaRegistryConfig {
     /// Credentials for the registry; anonymous by default.
     #[serde(default)]
     pub authentication: Option<RegistryAuthentication>,
+    /// The trust store and key store for an `https` URL.
+    #[serde(default, deserialize_with = "ssl_options")]
+    #[schemars(with = "Option<Ssl>")]
+    pub ssl: Option<Box<SslOptions>>,
     /// Request timeout in milliseconds. Default 5000.
     #[serde(default)]
     pub timeout: Option<u64>,

@@ -11,6 +11,7 @@ mod expressions;
 mod fields;
 mod oauth2;
 mod registry;
+mod ssl;
 #[cfg(test)]
 mod tests;
 

@@ -3,6 +3,7 @@
 use http::Uri;
 use schemars::JsonSchema;
 use serde_json::Value;
+use tidegate_model::api::SslOptions;
 use tidegate_policy::ConfigError;
 
 use super::{
@@ -10,7 +11,7 @@ use super::{
     InlineUsersConfig, KeycloakConfig, LdapUsersConfig, OAuth2ServerConfig, RedisCacheConfig,
     SchemaRegistryConfig,
 };
-use crate::configuration::read;
+use crate::configuration::{normalized, read};
 
 /// A parsed resource configuration.
 #[derive(Clone, Debug)]
@@ -51,6 +52,15 @@ pub struct ResourceKind {
     /// Fields that are not evaluated at deployment, because the resource evaluates them per call or
     /// they hold content.
     pub deferred_fields: &'static [&'static str],
+}
+
+impl ResourceKind {
+    /// Returns whether a configuration has TLS settings that edges of 0.2.0 would ignore.
+    pub(crate) fn has_new_setting(&self, configuration: &Value) -> bool {
+        let has_ssl = normalized(configuration)
+            .is_ok_and(|it| !matches!(SslOptions::of_plugin(&it["ssl"]), Ok(None)));
+        has_ssl && (self.schema)()["properties"].get("ssl").is_some()
+    }
 }
 
 /// All kinds of resources.

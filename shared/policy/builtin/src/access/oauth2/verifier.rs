@@ -255,7 +255,9 @@ pub(super) fn introspection_failure(error: &ResourceError) -> Box<Failure> {
             .with_key(SERVER_UNAVAILABLE)
             .with_message(Text::constant("temporarily_unavailable"))
             .with_header(WWW_AUTHENTICATE, CHALLENGE),
-        ResourceError::Unexpected(_) => *unauthorized(INVALID_RESPONSE),
+        ResourceError::Unexpected(_) | ResourceError::NotFound(_) => {
+            *unauthorized(INVALID_RESPONSE)
+        }
     };
     Box::new(failure.with_cause(error))
 }

@@ -83,7 +83,9 @@ fn lookup_failure(error: &ResourceError) -> Outcome {
             .with_message("Service Unavailable")
             .with_header(WWW_AUTHENTICATE, CHALLENGE),
         // The server responded without user info.
-        ResourceError::Unexpected(_) => unauthorized("Invalid OAuth access token was supplied"),
+        ResourceError::Unexpected(_) | ResourceError::NotFound(_) => {
+            unauthorized("Invalid OAuth access token was supplied")
+        }
     };
     Outcome::fail(failure.with_cause(error))
 }
