@@ -54,9 +54,10 @@ pub use interceptor::{
     BodyReceiver, Interceptor, Invocation, LogMask, Reporter, Reporting, RequestStream,
 };
 pub use kafka::{
-    BindError, KafkaBatch, KafkaClient, KafkaConnection, KafkaHeader, KafkaMeasure, KafkaNames,
-    KafkaOperation, KafkaPolicy, KafkaProducing, KafkaRate, KafkaRecord, KafkaRecords,
-    KafkaResource, KafkaStep, KafkaVerdict,
+    BindError, KafkaBatch, KafkaClient, KafkaConnection, KafkaDecoded, KafkaDecoding, KafkaHeader,
+    KafkaMeasure, KafkaNames, KafkaOperation, KafkaPart, KafkaPolicy, KafkaProducing, KafkaRate,
+    KafkaRecord, KafkaRecords, KafkaResource, KafkaStep, KafkaUnreadable, KafkaUnreadableCause,
+    KafkaVerdict,
 };
 pub use kind::{
     AsyncPolicy, CompileContext, Compiled, CompiledPolicy, Files, InlinePolicy, PolicyKind,

@@ -119,7 +119,7 @@ impl Node {
     }
 
     fn is_json_content(&self) -> bool {
-        matches!(&self.kind, Kind::Path { steps: Steps::Known(steps), .. } if steps.first().and_then(Segment::as_key) == Some("jsonContent"))
+        matches!(&self.kind, Kind::Path { steps: Steps::Known(steps), .. } if matches!(steps.first().and_then(Segment::as_key), Some("jsonContent" | "jsonKey")))
     }
 
     /// Returns the direct children.

@@ -10,4 +10,5 @@ pub mod kafka_tenancy;
 pub mod kafka_topic_mapping;
 pub mod kafka_transform_headers;
 pub mod kafka_transform_key;
+mod schemas;
 pub(crate) mod support;

@@ -14,6 +14,7 @@ pub(crate) mod number;
 pub(crate) mod outbound;
 pub(crate) mod path_condition;
 pub(crate) mod pattern;
+pub(crate) mod schema_id;
 pub(crate) mod schema_registry;
 pub(crate) mod status;
 pub(crate) mod url_component;

@@ -8,11 +8,13 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use serde::Deserialize;
+use serde::{Deserialize, de::DeserializeOwned};
 use tidegate_policy::{
-    ContentProvider, Exchange, ResourceError, Resources, Services,
+    ContentProvider, Exchange, ResourceError, Services,
     budget::{Permit, Resource, Shed},
 };
+
+use super::schema_id::SchemaId;
 
 /// Bytes of the header.
 const HEADER_BYTES: usize = 5;
@@ -133,22 +135,18 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
             crate::encode_url_component(subject)
         );
         let fetch = async {
-            exchange
-                .api
-                .resources
-                .content(&self.resource)?
-                .fetch(&path, services)
-                .await
+            let provider = exchange.api.resources.content(&self.resource)?;
+            get::<Version>(&**provider, &path, services).await
         };
         let id = match (fetch.await, known) {
-            (Err(ResourceError::Unavailable(_) | ResourceError::Overloaded(_)), Some((id, _))) => {
+            (Ok(Version { id }), _)
+            | (Err(SchemaFetchError::Resource(_) | SchemaFetchError::Foreign(_)), Some((id, _))) => {
                 Ok(id)
             }
-            (Err(ResourceError::Overloaded(shed)), None) => return Err(SchemaError::Shed(shed)),
+            (Err(SchemaFetchError::Resource(ResourceError::Overloaded(shed))), None) => {
+                return Err(SchemaError::Shed(shed));
+            }
             (Err(error), _) => Err(error.to_string()),
-            (Ok(response), _) => serde_json::from_slice(&response)
-                .map(|Version { id }| id)
-                .map_err(|_other| "the registry's response has no ID".to_owned()),
         };
         *self.latest.lock() = id.as_ref().ok().map(|id| (*id, now_ms + LATEST_TTL_MS));
         // It would fail for every message.
@@ -168,9 +166,11 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         if let Some((schema, _)) = self.cache.lock().get(&id) {
             return Ok(Arc::clone(schema));
         }
-        let resources = &exchange.api.resources;
-        let fetched = fetch(&self.resource, id, resources, services).await;
-        let (schema, bytes) = fetched.map_err(|error| error.of_schema(id))?;
+        let fetched = async {
+            let provider = exchange.api.resources.content(&self.resource)?;
+            fetch::<S>(&**provider, SchemaId::Number(id), services).await
+        };
+        let (schema, bytes) = fetched.await.map_err(|error| error.of_schema(id))?;
         let schema = Arc::new(schema);
         let memory = cache_memory(bytes, services, || self.cache.lock().clear());
         let mut cache = self.cache.lock();
@@ -204,8 +204,11 @@ pub(crate) enum SchemaFetchError {
     #[error("{0}")]
     Unusable(String),
     /// The response is of something else than a registry, such as a proxy in front of it.
-    #[error("the registry's response is not a schema")]
-    NotASchema,
+    #[error("a response with {0} is not that of a schema registry")]
+    Foreign(&'static str),
+    /// The registry itself has responded that it lacks the schema, subject or version.
+    #[error("the registry does not have it")]
+    Missing,
 }
 
 impl SchemaFetchError {
@@ -213,10 +216,8 @@ impl SchemaFetchError {
         let cause = format!("schema {id}: {self}");
         match self {
             Self::Resource(ResourceError::Overloaded(shed)) => SchemaError::Shed(shed),
-            Self::Unusable(_) | Self::Resource(ResourceError::Unexpected(_)) => {
-                SchemaError::Permanent(cause)
-            }
-            Self::Resource(_) | Self::NotASchema => SchemaError::Temporary(cause),
+            Self::Unusable(_) | Self::Missing => SchemaError::Permanent(cause),
+            Self::Resource(_) | Self::Foreign(_) => SchemaError::Temporary(cause),
         }
     }
 }
@@ -252,6 +253,12 @@ struct Version {
     id: u32,
 }
 
+/// A registry's response for an error.
+#[derive(Deserialize)]
+struct ErrorResponse {
+    error_code: u32,
+}
+
 /// Location of a referenced schema.
 #[derive(Deserialize)]
 struct Reference {
@@ -260,18 +267,24 @@ struct Reference {
     version: i64,
 }
 
-/// Fetches the schema with an ID from the registry named `resource`, and returns it with the size of its texts.
+/// Fetches the schema with an ID, and returns it with the size of its texts.
 ///
 /// # Errors
 /// Fails if the schema is unavailable or unusable.
 pub(crate) async fn fetch<S: RegisteredSchema>(
-    resource: &str,
-    id: u32,
-    resources: &Resources,
+    provider: &dyn ContentProvider,
+    id: SchemaId,
     services: &Services,
 ) -> Result<(S, usize), SchemaFetchError> {
-    let provider = &**resources.content(resource)?;
-    let response = fetch_response(provider, &format!("schemas/ids/{id}"), services).await?;
+    let path = match id {
+        // A registry's IDs are signed, and it takes a larger number for an unknown path.
+        SchemaId::Number(number) if i32::try_from(number).is_err() => {
+            return Err(SchemaFetchError::Missing);
+        }
+        SchemaId::Number(_) => format!("schemas/ids/{id}"),
+        SchemaId::Guid(_) => format!("schemas/guids/{id}"),
+    };
+    let response: SchemaResponse = get(provider, &path, services).await?;
     let others = referenced(provider, response.references, services).await?;
     let language = response.schema_type.as_deref();
     let schema =
@@ -280,36 +293,28 @@ pub(crate) async fn fetch<S: RegisteredSchema>(
     Ok((schema, response.schema.len() + referenced))
 }
 
-/// Fetches the subjects under which a schema ID is registered.
+/// Fetches the JSON document at a path of a registry.
 ///
 /// # Errors
-/// Fails if the registry does not return them.
-pub(crate) async fn subjects(
-    resource: &str,
-    id: u32,
-    resources: &Resources,
-    services: &Services,
-) -> Result<Vec<String>, SchemaFetchError> {
-    let provider = resources.content(resource)?;
-    let reference = format!("schemas/ids/{id}/subjects");
-    let unknown = || {
-        SchemaFetchError::Unusable("the registry did not return the schema's subjects".to_owned())
-    };
-    let response = provider.fetch(&reference, services).await;
-    let response = response.map_err(|error| match error {
-        ResourceError::Unexpected(_) => unknown(),
-        other => other.into(),
-    })?;
-    serde_json::from_slice(&response).map_err(|_other| unknown())
-}
-
-async fn fetch_response(
+/// Only the registry's own error is [`SchemaFetchError::Missing`]: a proxy without a backend responds with 404 too.
+pub(crate) async fn get<T: DeserializeOwned>(
     provider: &dyn ContentProvider,
-    reference: &str,
+    path: &str,
     services: &Services,
-) -> Result<SchemaResponse, SchemaFetchError> {
-    let response = provider.fetch(reference, services).await?;
-    serde_json::from_slice(&response).map_err(|_other| SchemaFetchError::NotASchema)
+) -> Result<T, SchemaFetchError> {
+    match provider.fetch(path, services).await {
+        Ok(body) => {
+            serde_json::from_slice(&body).map_err(|_other| SchemaFetchError::Foreign("status 2xx"))
+        }
+        Err(ResourceError::NotFound(body)) => Err(match serde_json::from_slice(&body) {
+            // The codes for a missing subject, version and schema. An unknown path has the code 404.
+            Ok(ErrorResponse {
+                error_code: 40401..=40403,
+            }) => SchemaFetchError::Missing,
+            _ => SchemaFetchError::Foreign("status 404"),
+        }),
+        Err(error) => Err(error.into()),
+    }
 }
 
 /// Fetches a schema's transitive references, in dependency order.
@@ -347,11 +352,11 @@ async fn referenced(
         }
         let path = crate::encode_url_component(&subject);
         let path = format!("subjects/{path}/versions/{version}");
-        let response = fetch_response(provider, &path, services).await;
+        let response = get::<SchemaResponse>(provider, &path, services).await;
         let response = response.map_err(|error| match error {
-            SchemaFetchError::Resource(ResourceError::Unexpected(_)) => SchemaFetchError::Unusable(
-                format!("it refers to version {version} of {subject}, which is gone"),
-            ),
+            SchemaFetchError::Missing => SchemaFetchError::Unusable(format!(
+                "it refers to version {version} of {subject}, which is gone"
+            )),
             other => other,
         })?;
         steps.push(LookupStep::Add(Referenced {

@@ -6,6 +6,8 @@
 //! names. Only record steps evaluate expressions per record.
 
 mod connection;
+mod decoded;
+mod named;
 mod names;
 mod policy;
 mod producing;
@@ -15,8 +17,11 @@ mod records;
 mod tests;
 
 pub use connection::{KafkaClient, KafkaConnection};
+pub use decoded::{KafkaDecoded, KafkaDecoding, KafkaPart};
 pub use names::{KafkaNames, KafkaOperation, KafkaResource};
 pub use policy::{BindError, KafkaPolicy, KafkaStep};
 pub use producing::{KafkaBatch, KafkaProducing};
 pub use rate::{KafkaMeasure, KafkaRate};
-pub use records::{KafkaHeader, KafkaRecord, KafkaRecords, KafkaVerdict};
+pub use records::{
+    KafkaHeader, KafkaRecord, KafkaRecords, KafkaUnreadable, KafkaUnreadableCause, KafkaVerdict,
+};

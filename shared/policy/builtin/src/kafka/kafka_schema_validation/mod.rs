@@ -1,11 +1,11 @@
-//! `kafka-schema-validation`: accepts only records whose values conform to a schema.
+//! `kafka-schema-validation`: accepts only records whose values or keys conform to a schema.
 
 mod config;
 mod policy;
-mod registered;
-mod schema;
+mod source;
 #[cfg(test)]
 mod tests;
 
-pub use config::{KafkaSchemaValidationConfig, SchemaFormat};
+pub use super::schemas::SchemaFormat;
+pub use config::KafkaSchemaValidationConfig;
 pub use policy::KafkaSchemaValidation;

@@ -13,5 +13,6 @@ mod schema;
 mod tests;
 mod write;
 
+pub(crate) use error::DataError;
 pub(crate) use json_form::JsonForm;
 pub(crate) use schema::Schema;

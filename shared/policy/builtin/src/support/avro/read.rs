@@ -13,15 +13,26 @@ impl Schema {
     /// # Errors
     /// Fails if the data does not match the schema or exceeds a limit.
     pub(crate) fn to_json(&self, data: &[u8], form: JsonForm) -> Result<String, DataError> {
+        let mut json = String::new();
+        self.write_json(data, form, &mut json).map(|()| json)
+    }
+
+    /// Like [`Schema::to_json`], but `out` also has what was written before an error.
+    pub(crate) fn write_json(
+        &self,
+        data: &[u8],
+        form: JsonForm,
+        out: &mut String,
+    ) -> Result<(), DataError> {
         let mut reader = Reader {
             schema: self,
             form,
             rest: data,
-            out: String::new(),
+            out,
         };
         reader.value(self.root, 0)?;
         match reader.rest.len() {
-            0 => Ok(reader.out),
+            0 => Ok(()),
             more => Err(DataError::TrailingBytes(more)),
         }
     }
@@ -31,7 +42,7 @@ struct Reader<'a> {
     schema: &'a Schema,
     form: JsonForm,
     rest: &'a [u8],
-    out: String,
+    out: &'a mut String,
 }
 
 impl<'a> Reader<'a> {

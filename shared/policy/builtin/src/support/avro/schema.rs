@@ -127,6 +127,11 @@ impl Schema {
         Ok(schema)
     }
 
+    /// Returns the full name of the schema's type.
+    pub(crate) fn name(&self) -> Option<&str> {
+        self.nodes.get(self.root).map(Node::name)
+    }
+
     fn build(parsed: &Parsed) -> Result<Self, SchemaError> {
         let mut builder = Builder::default();
         let root = builder.add(parsed, None)?;

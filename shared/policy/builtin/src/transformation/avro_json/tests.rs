@@ -107,7 +107,8 @@ impl ContentProvider for Registry {
             "subjects/payment/versions/1" => Ok(json!({"schema": schema()}).to_string().into()),
             "schemas/ids/5" => Err(budget::Shed(budget::Resource::Memory).into()),
             "schemas/ids/8" => Ok(Bytes::from_static(b"{}")),
-            _ => Err(ResourceError::Unexpected("status 404".to_owned())),
+            "schemas/ids/4" => Err(ResourceError::NotFound("<html>".into())),
+            _ => Err(ResourceError::NotFound(r#"{"error_code": 40403}"#.into())),
         };
         Box::pin(std::future::ready(response))
     }
@@ -138,7 +139,7 @@ fn fetches_each_schema_id_once() {
         failure(convert(5)).key.as_deref(),
         Some(budget::OVERLOADED_KEY)
     );
-    for (id, is_temporary) in [(8, true), (9, false)] {
+    for (id, is_temporary) in [(4, true), (8, true), (9, false)] {
         let failure = failure(convert(id));
         assert_eq!(
             (failure.key.as_deref(), failure.is_temporary),

@@ -9,18 +9,16 @@ use prost_reflect::{
 use protox::file::{ChainFileResolver, File, FileResolver, GoogleFileResolver};
 use serde_json::{Map, Value};
 
-use super::config::JsonOptions;
+use super::{
+    bounded::{DATA_BYTES_MAX, RESULT_BYTES_MAX, write_json},
+    config::JsonOptions,
+};
 use crate::support::schema_registry::{Referenced, RegisteredSchema, framed, unframed};
 
 /// Maximum schema size in bytes.
 const SOURCE_BYTES_MAX: usize = 256 * 1024;
 /// Maximum nesting depth of a schema, because its compiler is recursive.
 const SOURCE_DEPTH_MAX: usize = 50;
-/// Maximum data size in bytes. A decoded value takes many times the space that it takes in a packed
-/// list.
-const DATA_BYTES_MAX: usize = 4 * 1024 * 1024;
-/// Maximum result size in bytes.
-const RESULT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Maximum number of message indexes in a header.
 const INDEXES_MAX: u64 = 16;
 /// The name under which the text of a schema is compiled.
@@ -103,7 +101,7 @@ impl Schema {
         options: &JsonOptions,
     ) -> Result<Vec<u8>, String> {
         let (message, data) = match is_framed {
-            true => self.message(body)?,
+            true => self.message(unframed(body)?.1)?,
             false => (self.first()?, body),
         };
         if data.len() > DATA_BYTES_MAX {
@@ -114,6 +112,14 @@ impl Schema {
         let settings = SerializeOptions::new()
             .skip_default_fields(!options.including_default_value_fields)
             .use_proto_field_name(options.preserving_proto_field_names);
+        // Decoding has not limited the depth of what is inside an `Any`.
+        if message
+            .parent_pool()
+            .get_message_by_name("google.protobuf.Any")
+            .is_some()
+        {
+            write_json(&value, &settings, &mut Vec::new()).map_err(|error| error.to_string())?;
+        }
         let mut json = value
             .serialize_with_options(serde_json::value::Serializer, &settings)
             .map_err(|error| error.to_string())?;
@@ -149,17 +155,19 @@ impl Schema {
         Ok(out)
     }
 
-    fn first(&self) -> Result<MessageDescriptor, String> {
+    pub(crate) fn first(&self) -> Result<MessageDescriptor, String> {
         self.messages
             .first()
             .cloned()
             .ok_or_else(|| "no message".to_owned())
     }
 
-    /// Returns the message that the header selects, and the data. The ID is followed by a list of
+    /// Returns the message that the bytes after a schema ID select, and the remaining bytes. They start with a list of
     /// indexes from the file to the message; an empty list means the first message.
-    fn message<'b>(&self, body: &'b [u8]) -> Result<(MessageDescriptor, &'b [u8]), String> {
-        let (_, mut rest) = unframed(body)?;
+    pub(crate) fn message<'b>(
+        &self,
+        mut rest: &'b [u8],
+    ) -> Result<(MessageDescriptor, &'b [u8]), String> {
         let mut next = || index(&mut rest).ok_or("no message indexes after the header");
         let count = next()?;
         if count > INDEXES_MAX {

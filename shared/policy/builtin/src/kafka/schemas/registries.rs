@@ -1,0 +1,85 @@
+//! The schema registries of an API, and which of them decodes a record.
+
+use std::rc::Rc;
+
+use futures::future::join_all;
+use tidegate_policy::{Content, KafkaConnection, KafkaDecoding, KafkaPart, KafkaRecord, Services};
+
+use super::{cache::RegistryCache, error::DecodeError, frame::Frame};
+
+/// A step can also name an HTTP content provider as its registry, so every provider has a cache.
+fn caches(connection: &KafkaConnection) -> &[RegistryCache] {
+    let resources = &connection.api.resources;
+    let create = || {
+        Vec::from_iter(
+            resources
+                .contents()
+                .map(|(name, provider)| RegistryCache::new(name, provider)),
+        )
+    };
+    resources.schema_caches(create).map_or(&[], Vec::as_slice)
+}
+
+/// Returns the registry that a step names.
+pub(crate) fn registry<'c>(
+    name: &str,
+    connection: &'c KafkaConnection,
+) -> Result<&'c RegistryCache, DecodeError> {
+    let found = caches(connection).iter().find(|cache| cache.name == name);
+    found.ok_or_else(|| DecodeError::Pending(format!("the API has no schema registry '{name}'")))
+}
+
+/// Fetches what the steps have missed.
+pub(crate) async fn prepare(connection: &KafkaConnection, services: &Services) {
+    let caches = caches(connection).iter();
+    join_all(caches.map(|cache| cache.fetch(&connection.api.id, services))).await;
+}
+
+/// Returns a part as expressions read it: as an earlier step has decoded it, or else by the API's only registry.
+///
+/// Returns `None` for a null part, and for a value without a schema ID, which the record itself parses.
+pub(crate) fn decoded(
+    record: &KafkaRecord,
+    part: KafkaPart,
+    connection: &KafkaConnection,
+) -> Result<Option<Rc<KafkaDecoding>>, DecodeError> {
+    let Some(mut frame) = Frame::new(record, part) else {
+        return Ok(None);
+    };
+    if let Some(known) = record.decoded.get(part, frame.source) {
+        return Ok(Some(known));
+    }
+    let id = frame.take_id()?;
+    if id.is_none() && part == KafkaPart::Value {
+        return Ok(None);
+    }
+    let mut registries = caches(connection)
+        .iter()
+        .filter(|cache| cache.provider.is_schema_registry());
+    let (first, second) = (registries.next(), registries.next());
+    if let (Some(id), Some(only), None) = (id, first, second) {
+        return only
+            .schema(id, record, connection)?
+            .decode(&frame)
+            .map(Some);
+    }
+    let json = Content::from(frame.source.slice_ref(frame.data));
+    // An object or an array needs no schema. Binary data could pass for a number or a string.
+    let is_json =
+        || matches!(frame.data.first(), Some(b'{' | b'[')) && json.document().parsed().is_ok();
+    if id.is_some() && !is_json() {
+        let cause = match first {
+            None => "it names a schema, but the API has no schema registry",
+            Some(_) => {
+                "the API has several schema registries, and no earlier validation step has chosen one"
+            }
+        };
+        return Err(DecodeError::Unusable(cause.to_owned()));
+    }
+    let decoding = KafkaDecoding {
+        source: frame.source.clone(),
+        schema: None,
+        json,
+    };
+    Ok(Some(record.decoded.insert(part, decoding)))
+}
