@@ -5,5 +5,6 @@ mod scripts;
 
 pub(crate) use scripts::{
     Client, ClientSettings, echo, is_served, issue_tokens, log_in, measure_throttling,
-    name_schemas, pass_records, register_schemas, write_steadily,
+    name_schemas, pass_binary_records, pass_records, register_schemas, serialize_records,
+    write_steadily,
 };

@@ -158,6 +158,20 @@ pub(crate) fn name_schemas(client_settings: &ClientSettings) -> anyhow::Result<V
     report(command, "schemas-")
 }
 
+/// Returns the outcomes of records from Confluent's serializers; see `serializers.py`.
+pub(crate) fn serialize_records(settings: &Value) -> anyhow::Result<Value> {
+    let setup = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../deploy/setup-serializers.sh"
+    );
+    let output = Command::new("sh").arg(setup).output()?;
+    ensure!(output.status.success(), "{output:?}");
+    let python = String::from_utf8(output.stdout)?;
+    let mut command = ClientSettings::default().command(&[python.trim()], "serializers.py")?;
+    command.arg(settings.to_string());
+    report(command, settings["prefix"].as_str().unwrap_or_default())
+}
+
 /// Measures a client's throughput and whether it is throttled; see `limits.py`.
 pub(crate) fn measure_throttling(client_settings: &ClientSettings) -> anyhow::Result<Value> {
     let mut command = client_settings.command(&["python"], "limits.py")?;
@@ -170,6 +184,16 @@ pub(crate) fn pass_records(client_settings: &ClientSettings) -> anyhow::Result<V
     let mut command = client_settings.command(&["python"], "records.py")?;
     command.arg(client_settings.settings("records-").to_string());
     report(command, "records-")
+}
+
+/// Writes and reads records with binary keys, without a key, and without a value.
+pub(crate) fn pass_binary_records(
+    client_settings: &ClientSettings,
+    prefix: &str,
+) -> anyhow::Result<Value> {
+    let mut command = client_settings.command(&["python"], "binary_records.py")?;
+    command.arg(client_settings.settings(prefix).to_string());
+    report(command, prefix)
 }
 
 /// Whether a client is served at all.
