@@ -512,6 +512,7 @@ fn session(
         trusts_all_clients: config.forwarding.trusted.is_none(),
         lacks_geoip_database: config.geoip_database.is_none(),
         servers: config.listen.servers(),
+        tenant: config.identity.tenant.clone().unwrap_or_default(),
     };
     let boot = edge::StartupState {
         info,

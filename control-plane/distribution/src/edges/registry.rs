@@ -133,6 +133,7 @@ impl Registry {
         edge.trusts_all_clients = hello.trusts_all_clients;
         edge.lacks_geoip_database = hello.lacks_geoip_database;
         edge.servers.clone_from(&hello.servers);
+        edge.tenant.clone_from(&hello.tenant);
         edge.follows_waves = hello.follows_waves;
         edge.follows_asset_waves = hello.follows_asset_waves;
         if std::mem::take(&mut edge.restored) {

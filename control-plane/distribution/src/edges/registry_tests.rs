@@ -30,6 +30,7 @@ fn hello(edge_id: &str) -> ValidHello {
         trusts_all_clients: false,
         lacks_geoip_database: false,
         servers: Vec::new(),
+        tenant: String::new(),
         follows_asset_waves: true,
         follows_waves: true,
     }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_expression::{Scope, Template};
-use tidegate_model::api::{Api, Endpoint, NATIVE_KAFKA};
+use tidegate_model::api::{Api, Endpoint};
 use tidegate_policies::secrets::is_store_or_proxy_field;
 
 use super::rejection::{ApiRejection, rejection};
@@ -15,8 +15,7 @@ pub(super) fn evaluate_stores_and_proxies(
     scope: &dyn Scope,
 ) -> Result<(), ApiRejection> {
     for (index, group) in api.endpoint_groups.iter_mut().enumerate() {
-        let is_used =
-            |one: &Endpoint| one.kind == NATIVE_KAFKA || node.serves_tenants(&one.tenants);
+        let is_used = |one: &Endpoint| node.serves_tenants(&one.tenants);
         if group.discovery().is_none() && !group.endpoints.iter().any(is_used) {
             continue;
         }

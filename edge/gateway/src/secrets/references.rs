@@ -8,10 +8,7 @@ use std::{
 
 use serde_json::{Map, Value};
 use tidegate_edge_core::node::NodeInfo;
-use tidegate_model::{
-    Violation,
-    api::{Api, NATIVE_KAFKA},
-};
+use tidegate_model::{Violation, api::Api};
 use tidegate_policies::secrets::{SecretField, find_secrets};
 
 /// What an API or a shared policy group refers to on this edge.
@@ -73,8 +70,6 @@ fn is_used(node: &NodeInfo, list: &str, part: &Map<String, Value>) -> bool {
         "plans" => node
             .tags
             .accepts_plan(&texts(part.get("tags")).into_iter().collect()),
-        // Kafka APIs have one endpoint, whatever its tenants.
-        "endpoints" if part.get("type").is_some_and(|kind| kind == NATIVE_KAFKA) => true,
         "endpoints" => node.serves_tenants(&texts(part.get("tenants"))),
         "endpointGroups" => {
             let endpoints = part

@@ -84,7 +84,7 @@ pub struct KafkaApi {
     /// Whether it opts in to tracing.
     pub(crate) is_traced: bool,
     /// Its plans and API metadata.
-    access_config: Arc<AccessConfig>,
+    pub(crate) access_config: Arc<AccessConfig>,
     /// Its accepted subscriptions.
     subscriptions: Arc<ApiSubscriptions>,
     /// The access rules.
@@ -146,7 +146,7 @@ impl KafkaRoutes {
 /// Compiles the native APIs of a configuration. An invalid API is rejected individually, and its
 /// version in `live` keeps serving.
 ///
-/// Skipped without a rejection: stopped APIs, APIs for other servers, and APIs without a plan for
+/// Skipped without a rejection: stopped APIs, APIs for other servers or tenants, and APIs without a plan for
 /// this edge's tags.
 ///
 /// If APIs have different plaintext ports, blocks for up to two seconds to discover the brokers of
@@ -303,7 +303,7 @@ fn compile_api(
     let Some(listener) = listener(&api).filter(|listener| {
         let servers = &listener.servers;
         let is_here = servers.is_empty() || servers.contains(&advertised.id);
-        api.kind == ApiKind::Native && is_here
+        api.kind == ApiKind::Native && is_here && has_endpoint_for(&api, node)
     }) else {
         return Ok(None);
     };
@@ -345,6 +345,24 @@ fn listener(api: &Api) -> Option<&KafkaListener> {
         Listener::Kafka(kafka) => Some(kafka),
         _ => None,
     })
+}
+
+/// A rejection would keep the previous version serving, and fail the deployment for the edges of all tenants.
+fn has_endpoint_for(api: &Api, node: &NodeInfo) -> bool {
+    let endpoint = api
+        .endpoint_groups
+        .first()
+        .and_then(|group| group.endpoints.first());
+    let Some(foreign) = endpoint.filter(|it| !node.serves_tenants(&it.tenants)) else {
+        return true;
+    };
+    tracing::warn!(
+        tidegate.api.id = api.id.as_str(),
+        tenant = node.tenant.as_deref(),
+        endpoint_tenants = foreign.tenants.join(","),
+        "not serving a Kafka API whose endpoint is for other tenants"
+    );
+    false
 }
 
 /// The cluster behind the only endpoint.

@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{
     AdminError, PendingWrite, WriteRule, document_text::to_bytes, resource::check_level,
 };
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{ErrorCode, edge_requirement, release::numbers};
+use tidegate_model::{ErrorCode, api::NATIVE_KAFKA, edge_requirement, release::numbers};
 use tidegate_policies::policy_with_new_setting;
 use tidegate_state::{AssetKind, EnvironmentId, Op, level};
 
@@ -52,6 +52,7 @@ impl WriteRule for EdgeRequirements {
             // Every edge must be able to read that an API is stopped.
             if object["started"] != false
                 && let Some(policy) = policy_with_new_setting(&object["definition"])
+                    .or_else(|| kafka_endpoint_with_tenants(&object["definition"]))
             {
                 let what = format!("this configuration of {policy}");
                 check_level(write.state, &what, level::EDGE_REQUIREMENTS)?;
@@ -66,4 +67,10 @@ impl WriteRule for EdgeRequirements {
         }
         Ok(())
     }
+}
+
+/// Returns the type of such an endpoint. Older edges use it whatever their tenant.
+fn kafka_endpoint_with_tenants(definition: &Value) -> Option<&'static str> {
+    let endpoint = &definition["endpointGroups"][0]["endpoints"][0];
+    (endpoint["type"] == NATIVE_KAFKA && endpoint["tenants"][0].is_string()).then_some(NATIVE_KAFKA)
 }

@@ -8,6 +8,7 @@ mod secret_rejections;
 mod servers;
 mod strategy;
 mod subject;
+mod tenants;
 mod withdrawn;
 
 pub use self::{
@@ -18,6 +19,7 @@ pub use self::{
     servers::ListenerServers,
     strategy::{StrategyChoice, stage},
     subject::Named,
+    tenants::EndpointTenants,
     withdrawn::require_not_withdrawn,
 };
 pub(crate) use self::{

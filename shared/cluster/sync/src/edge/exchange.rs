@@ -34,6 +34,8 @@ pub struct EdgeInfo {
     pub lacks_geoip_database: bool,
     /// The edge's servers, as `TYPE/ID`.
     pub servers: Vec<String>,
+    /// The edge's tenant; empty if it has none.
+    pub tenant: String,
 }
 
 /// An edge's state at startup.

@@ -41,6 +41,7 @@ pub(super) fn hello(info: &EdgeInfo, held: Option<&VerifiedView>, keyset_version
         trusts_all_clients: info.trusts_all_clients,
         lacks_geoip_database: info.lacks_geoip_database,
         servers: info.servers.clone(),
+        tenant: info.tenant.clone(),
         follows_waves: true,
         follows_asset_waves: true,
     }

@@ -45,6 +45,8 @@ pub struct ValidHello {
     pub lacks_geoip_database: bool,
     /// The edge's servers, as `TYPE/ID`.
     pub servers: Vec<String>,
+    /// The edge's tenant; empty if it has none.
+    pub tenant: String,
     /// Whether the edge follows the waves of rollouts.
     pub follows_waves: bool,
     /// Whether it follows those of assets too.
@@ -179,6 +181,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
         supports_queries: hello.answers,
         trusts_all_clients: hello.trusts_all_clients,
         lacks_geoip_database: hello.lacks_geoip_database,
+        tenant: shorten(&hello.tenant),
         servers,
         follows_waves: hello.follows_waves,
         follows_asset_waves: hello.follows_asset_waves,

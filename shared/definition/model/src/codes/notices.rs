@@ -10,6 +10,8 @@ codes! {
     "Definitions" {
         AudienceSearch = "audience-search": "A search in a token's `aud` can mean a whole audience or a part of one."
             => "For a part, write `aud.toString().contains('a')`. For a whole audience, write `aud.containsAll({'a'})`, which needs edges of 0.3.0, or `[].concat(aud).includes('a')` in a script.",
+        BatchGrowth = "batch-growth": "A step can make a batch of Kafka records larger than its topic allows."
+            => "Keep the topic's `max.message.bytes` above the producers' `batch.size` plus the growth. Then state the largest batch as `batchBytesMax` of `kafka-produce-rules` in the same flow.",
         ClientValueKept = "client-value-kept": "A client can supply a header or query parameter that a step takes from claims or attributes."
             => "Set the value in a step without a condition, instead of appending it. Or remove the name in an earlier step.",
         ConditionCanFail = "condition-can-fail": "A protective step is skipped if a header, a claim or another value is missing, because a condition then fails."
@@ -177,6 +179,10 @@ codes! {
             => "Remove `metadata.etag`.",
         SubscriptionState = "subscription-state": "A declared subscription is not active, and applying does not change its state."
             => "Change its state with `tidegate subscription`.",
+        TenantWithoutEndpoint = "tenant-without-endpoint": "An edge receives an API whose endpoints are all for other tenants, so it cannot serve the API."
+            => "Add the edge's tenant to `tenants`, or keep the API from the edge with sharding tags.",
+        TopicsMoved = "topics-moved": "A deployment can make the topic names of running Kafka clients lead to other logs, where their offsets are wrong."
+            => "Stop consumers without a group first, and reset their offsets. Commit offsets in the new logs for groups that must not follow `auto.offset.reset`. Deploy to all edges at once.",
         UnconfirmedOwner = "unconfirmed-owner": "The group that owns an API has not confirmed its ownership."
             => "Ask a member of the group to run `tidegate member transfer`.",
         UnknownAccess = "unknown-access": "A page's access list names a group or role that does not exist."

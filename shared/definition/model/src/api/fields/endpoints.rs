@@ -137,7 +137,7 @@ object! {
         /// Whether the endpoint is used only while no other one is healthy.
         secondary: flag(false).applies(&[NOT_IN_KAFKA]),
         /// The tenants whose edges use the endpoint. By default all do.
-        tenants: TEXTS.applies(&[NOT_IN_KAFKA]),
+        tenants: TEXTS,
         /// The endpoint's own health check.
         services: endpoint_services::SHAPE,
     }
