@@ -2,8 +2,8 @@
 
 use tidegate_control_admin_apis::{
     apis::{messaging::ConsumerGroupScope, routing_level::RoutingLevel},
-    assets::{DictionaryReads, ExpandedApis},
-    deployments::{EdgeRequirements, ListenerServers},
+    assets::{DictionaryReads, ExpandedApis, MovedTopics},
+    deployments::{EdgeRequirements, EndpointTenants, ListenerServers},
     isolation::{Owners, TeamIsolation, UsedIds},
     rollouts::{RolloutEnds, RolloutNotices},
 };
@@ -34,6 +34,7 @@ pub(super) fn write_rules(
     edges: EdgeRequirements,
 ) -> WriteRules {
     let servers = ListenerServers(edges.0.clone());
+    let tenants = EndpointTenants(edges.0.clone());
     let rules: Vec<Box<dyn WriteRule>> = vec![
         // What the caller asks for.
         Box::new(Authorization),
@@ -56,6 +57,8 @@ pub(super) fn write_rules(
         Box::new(RolloutNotices),
         Box::new(TagCoverage),
         Box::new(servers),
+        Box::new(tenants),
+        Box::new(MovedTopics),
         Box::new(DictionaryReads),
         // The records of all of it.
         Box::new(UsedIds),

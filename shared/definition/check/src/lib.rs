@@ -28,6 +28,7 @@ mod stores;
 mod supported;
 #[cfg(test)]
 mod tests;
+mod topic_routes;
 mod unresolved;
 #[cfg(test)]
 mod unsupported_tests;
@@ -41,4 +42,5 @@ pub use stores::client_certificate_violation;
 pub use supported::undeployable;
 pub use tidegate_policies::plugin_schemas;
 pub use tidegate_policies::{ExpandedCheck, SharedFlows, Verdict, check_expanded};
+pub use topic_routes::{RouteInputs, TopicRoutes};
 pub use unresolved::unresolved;

@@ -71,6 +71,8 @@ pub trait PolicyKind: Send + Sync + 'static {
     const CHECKS: &'static [Check<Self::Config>];
     /// Whether its steps fail on an edge without `--geoip-database`.
     const NEEDS_GEOIP_DATABASE: bool = false;
+    /// Whether its steps decide which of a cluster's topics a Kafka client reads.
+    const RENAMES_TOPICS: bool = false;
     /// Configuration; its doc comments become the descriptions of the schema.
     type Config: DeserializeOwned + JsonSchema + 'static;
 
@@ -227,6 +229,9 @@ pub trait RegisteredPolicy: Send + Sync {
     /// Whether its steps fail on an edge without `--geoip-database`.
     fn needs_geoip_database(&self) -> bool;
 
+    /// See [`PolicyKind::RENAMES_TOPICS`].
+    fn renames_topics(&self) -> bool;
+
     /// The folder of its crate that it is in, such as `transformation`.
     fn category(&self) -> &'static str;
 
@@ -261,6 +266,10 @@ impl<P: PolicyKind> RegisteredPolicy for P {
 
     fn needs_geoip_database(&self) -> bool {
         P::NEEDS_GEOIP_DATABASE
+    }
+
+    fn renames_topics(&self) -> bool {
+        P::RENAMES_TOPICS
     }
 
     fn category(&self) -> &'static str {

@@ -17,7 +17,7 @@ use super::{
     stored::{parse, parse_definition},
 };
 
-const API: AssetKind = AssetKind::Unspecified;
+pub(super) const API: AssetKind = AssetKind::Unspecified;
 
 /// Tells the author of the expression, or of the change to the dictionary. It rejects nothing, so that no API can hold up
 /// another team's dictionary.
@@ -25,13 +25,13 @@ pub struct DictionaryReads;
 
 /// What a write does to a definition.
 #[derive(Clone, Copy)]
-enum Change<'a> {
+pub(super) enum Change<'a> {
     Draft(&'a [u8]),
     Deployment { object: &'a [u8], is_dynamic: bool },
     Removal,
 }
 
-type Changes<'a> = BTreeMap<(AssetKind, &'a str), Change<'a>>;
+pub(super) type Changes<'a> = BTreeMap<(AssetKind, &'a str), Change<'a>>;
 
 impl WriteRule for DictionaryReads {
     fn runs_in_dry_run(&self) -> bool {
@@ -67,7 +67,7 @@ impl WriteRule for DictionaryReads {
 }
 
 /// The drafts of a write that deploys nothing are judged as if it deployed them all.
-fn changes(ops: &[Op]) -> BTreeMap<&EnvironmentId, Changes<'_>> {
+pub(super) fn changes(ops: &[Op]) -> BTreeMap<&EnvironmentId, Changes<'_>> {
     let deploys = ops
         .iter()
         .any(|op| matches!(op, Op::Deploy(_) | Op::DeployAsset(_)));

@@ -8,6 +8,7 @@ mod expansion;
 mod expansion_rule;
 mod groups;
 mod kind;
+mod moved_topics;
 mod render;
 mod review;
 mod rights;
@@ -22,6 +23,7 @@ pub use self::{
     expansion_rule::ExpandedApis,
     groups::{Groups, NewGroup},
     kind::Assets,
+    moved_topics::MovedTopics,
     review::steps_to_review,
     rights::AssetRules,
     service::AssetService,

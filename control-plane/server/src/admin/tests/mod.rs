@@ -4,6 +4,7 @@ mod certificates;
 mod cluster;
 mod dictionaries;
 mod indexes;
+mod moved_topics;
 mod notifier_limits;
 mod older_edges;
 mod property;

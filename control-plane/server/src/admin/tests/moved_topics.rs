@@ -1,0 +1,70 @@
+//! Warnings about deployments that move the topics of a Kafka API.
+
+use serde_json::{Value, json};
+
+use super::cluster::{ADMIN, Cluster, manifest};
+
+/// An API, the shared group that it runs, and a dictionary.
+fn documents() -> [Value; 3] {
+    let mapping = json!({"client": "orders", "broker": "{#api.properties['log']}"});
+    let api = json!({
+        "type": "native", "apiVersion": "1",
+        "listeners": [{"type": "kafka", "host": "orders", "entrypoints": [{"type": "native-kafka"}]}],
+        "endpointGroups": [{"name": "cluster", "type": "native-kafka", "endpoints": [
+            {"name": "default", "type": "native-kafka", "configuration": {"bootstrapServers": "a.test:9092"}},
+        ]}],
+        "properties": [{"key": "log", "value": "a"}, {"key": "unread", "value": "a"}],
+        "flows": [{"name": "all", "interact": [
+            {"policy": "kafka-topic-mapping", "configuration": {"mappings": [mapping]}},
+            {"policy": "shared-policy-group-policy", "configuration": {"sharedPolicyGroupId": "g"}},
+        ]}],
+        "plans": [{"name": "Free", "security": {"type": "key-less"}, "status": "published"}],
+    });
+    let step = json!({"name": "a", "policy": "kafka-tenancy", "configuration": {"tenant": "{#dictionaries['d']['team'] ?: 'x'}"}});
+    let group = json!({"crossId": "g", "apiType": "native", "phase": "interact", "steps": [step]});
+    let dictionary = json!({"type": "manual", "properties": {"team": "a", "unread": "a"}});
+    [
+        manifest("Api", "orders", api),
+        manifest("SharedPolicyGroup", "g", group),
+        manifest("Dictionary", "d", dictionary),
+    ]
+}
+
+fn warns(cluster: &mut Cluster, documents: &[Value]) -> bool {
+    let results = cluster.deploy(ADMIN, documents).unwrap();
+    results
+        .iter()
+        .flat_map(|it| &it.notices)
+        .any(|it| it.code == "topics-moved")
+}
+
+#[test]
+fn only_a_change_that_can_move_a_topic_gets_a_warning() {
+    let servers = "/endpointGroups/0/endpoints/0/configuration/bootstrapServers";
+    for (index, field, value, moves) in [
+        (
+            0,
+            "/flows/0/interact/0/configuration/mappings/0/broker",
+            "b",
+            true,
+        ),
+        (0, "/flows/0/name", "b", false),
+        (0, "/properties/0/value", "b", true),
+        (0, "/properties/1/value", "b", false),
+        (0, servers, "b.test:9092", true),
+        (0, servers, "b.test:9092,a.test:9092", false),
+        (1, "/steps/0/configuration/tenant", "b", true),
+        (1, "/steps/0/name", "b", false),
+        (2, "/properties/team", "b", true),
+        (2, "/properties/unread", "b", false),
+    ] {
+        let (mut cluster, mut documents) = (Cluster::new(), documents());
+        assert!(!warns(&mut cluster, &documents));
+        *documents[index]["spec"].pointer_mut(field).unwrap() = value.into();
+        assert_eq!(
+            warns(&mut cluster, &documents[index..=index]),
+            moves,
+            "{field}: {value}"
+        );
+    }
+}

@@ -1,0 +1,136 @@
+//! The settings of a Kafka API that decide which log a client's topic name leads to.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use tidegate_expression::EntryReads;
+use tidegate_model::{
+    Api,
+    api::{Flow, Step},
+};
+
+/// What the definition of an API refers to.
+#[derive(Debug, Default)]
+pub struct RouteInputs {
+    /// The steps of shared policy groups, by reference.
+    pub groups: BTreeMap<String, Vec<Step>>,
+    /// The value of `#dictionaries`.
+    pub dictionaries: Value,
+}
+
+/// Those settings in one version, with the values that their expressions read.
+#[derive(Debug)]
+pub struct TopicRoutes {
+    servers: Vec<Value>,
+    /// The renaming steps that the clients of each plan pass.
+    plans: BTreeMap<String, Value>,
+}
+
+impl TopicRoutes {
+    /// Collects them from a Kafka API.
+    #[must_use]
+    pub fn of(api: &Api, inputs: &RouteInputs) -> Self {
+        let properties = Value::from_iter(
+            api.properties
+                .iter()
+                .map(|it| (it.key.as_str(), it.value.as_str())),
+        );
+        let of_api = json!({"name": api.name, "version": api.version, "properties": properties});
+        let variables = [
+            ("api", &of_api),
+            ("properties", &properties),
+            ("dictionaries", &inputs.dictionaries),
+        ];
+        let with_values = |setting: Value| json!([values_read(&setting, &variables), setting]);
+        let endpoints = api
+            .endpoint_groups
+            .iter()
+            .flat_map(|group| &group.endpoints);
+        let servers = endpoints.filter_map(|it| it.configuration["bootstrapServers"].as_str());
+        // A comma in an expression does not separate servers.
+        let servers = servers.flat_map(|text| match text.contains('{') {
+            true => vec![text],
+            false => text.split(',').collect(),
+        });
+        let plans = api
+            .plans
+            .iter()
+            .filter(|plan| plan.status.is_served())
+            .map(|plan| {
+                let steps = renaming_steps(plan.flows.iter().chain(&api.flows), inputs);
+                (plan.id.as_str().to_owned(), with_values(steps))
+            });
+        Self {
+            servers: servers.map(|it| with_values(it.trim().into())).collect(),
+            plans: plans.collect(),
+        }
+    }
+
+    /// Returns the field whose change can move a topic. Lists with a common server are taken for one cluster.
+    #[must_use]
+    pub fn change_from(&self, old: &Self) -> Option<&'static str> {
+        if !self.servers.iter().any(|it| old.servers.contains(it)) {
+            return Some("endpointGroups");
+        }
+        // The clients of a plan that is gone can come back under any other.
+        let is_kept = |(plan, steps): (&String, &Value)| match self.plans.get(plan) {
+            Some(new) => new == steps,
+            None => self.plans.values().all(|new| new == steps),
+        };
+        (!old.plans.iter().all(is_kept)).then_some("flows")
+    }
+}
+
+fn renaming_steps<'a>(flows: impl Iterator<Item = &'a Flow>, inputs: &RouteInputs) -> Value {
+    let mut found = Vec::new();
+    let steps = flows
+        .filter(|flow| flow.enabled)
+        .flat_map(|flow| &flow.interact);
+    for outer in steps.filter(|step| step.enabled) {
+        let group = outer
+            .shared_policy_group()
+            .and_then(|it| inputs.groups.get(it));
+        for step in group.map_or(std::slice::from_ref(outer), Vec::as_slice) {
+            if step.enabled
+                && tidegate_policies::find(&step.policy).is_some_and(|it| it.renames_topics())
+            {
+                found.push(json!([outer.condition, step.condition, step.configuration]));
+            }
+        }
+    }
+    found.into()
+}
+
+/// Returns the entries that a setting's expressions read. A computed key reads the whole map.
+fn values_read<'v>(setting: &Value, variables: &[(&str, &'v Value)]) -> Vec<&'v Value> {
+    let text = match setting {
+        Value::String(text) => text,
+        Value::Array(items) => {
+            return items
+                .iter()
+                .flat_map(|it| values_read(it, variables))
+                .collect();
+        }
+        Value::Object(fields) => {
+            return fields
+                .values()
+                .flat_map(|it| values_read(it, variables))
+                .collect();
+        }
+        _ => return Vec::new(),
+    };
+    let mut values = Vec::new();
+    for &(variable, root) in variables {
+        let reads = EntryReads::of(variable, text);
+        let paths = &reads.used | &reads.tested;
+        for path in &paths {
+            if !paths
+                .iter()
+                .any(|other| other != path && other.starts_with(path))
+            {
+                values.push(path.iter().fold(root, |value, name| &value[name]));
+            }
+        }
+    }
+    values
+}
