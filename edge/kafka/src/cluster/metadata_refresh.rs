@@ -39,7 +39,7 @@ const DESCRIBE_CONFIGS_VERSION: i16 = 1;
 
 /// Error refreshing cluster metadata.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum RefreshError {
+pub(crate) enum RefreshError {
     #[error(transparent)]
     Connect(#[from] ConnectError),
     #[error("the connection failed: {0}")]
@@ -313,7 +313,8 @@ async fn fetch_metadata(
     .await
 }
 
-async fn send_request(
+/// Sends a request of the edge's own, and reads its response.
+pub(crate) async fn send_request(
     connection: &mut impl RoundTrip,
     key: ApiKey,
     version: i16,

@@ -13,6 +13,6 @@ pub(crate) use self::{
     api_versions::{ApiVersions, ClientInfo},
     connection::{BrokerConnection, ConnectError, LazyConnection},
     discovery::{BrokerDiscovery, DiscoveryRequest},
-    metadata_refresh::{find_brokers, refresh_loop, resolve_topic_ids},
+    metadata_refresh::{RefreshError, find_brokers, refresh_loop, resolve_topic_ids, send_request},
     state::Cluster,
 };

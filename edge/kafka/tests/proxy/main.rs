@@ -12,19 +12,24 @@ mod broker;
 mod creation;
 mod delegation;
 mod edge;
+mod growth;
 mod isolation;
 mod limits;
 mod log;
 mod login;
+mod members;
 mod memory;
 mod naming;
+mod outcomes;
 mod permissions;
 mod ports;
 mod producing;
+mod properties;
 mod quotas;
 mod shares;
 mod streaming;
 mod versions;
+mod withheld;
 
 use std::time::Duration;
 

@@ -144,6 +144,28 @@ async fn grace_period_keeps_connections_on_old_rules() {
 }
 
 #[tokio::test]
+async fn a_moved_topic_ends_the_grace_period() {
+    let mut broker = Broker::start().await;
+    let mut definition = crate::members::mapped(&broker, &[("orders", "{#api.properties['log']}")]);
+    definition["properties"] = json!([{"key": "log", "value": "a"}]);
+    let apis = [definition.clone(), open_api("stock", broker.address)];
+    let edge = Edge::start_as(&apis, None, |parts| {
+        parts.limits.config_grace_period = HOUR;
+        parts.threads = 1;
+    });
+    let mut connected = Connected::new(&edge, &mut broker).await;
+    let mut undeployed = Connected::to("stock", &edge, &mut broker).await;
+    definition["flows"][0]["name"] = json!("renamed");
+    edge.deploy(&[definition.clone()]);
+    assert_eq!(undeployed.0.receive().await, None);
+    connected.is_served().await;
+
+    definition["properties"][0]["value"] = json!("b");
+    edge.deploy(&[definition]);
+    assert_eq!(connected.0.receive().await, None);
+}
+
+#[tokio::test]
 async fn revoked_client_gets_no_in_flight_responses() {
     for is_stop in [false, true] {
         let mut broker = Broker::start().await;

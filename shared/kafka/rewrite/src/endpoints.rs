@@ -2,7 +2,7 @@
 
 use tidegate_kafka_codec::{FieldRole, Layout, Struct, Text, Value, typed::ResponseError};
 
-use crate::Cluster;
+use crate::{Cluster, Stamp};
 
 /// Replaces broker addresses with advertised ones, at any depth. Returns false if the structure
 /// must be removed: a broker without an advertised address.
@@ -15,6 +15,11 @@ pub(crate) fn rewrite_addresses(body: &mut Struct, cluster: &dyn Cluster) -> boo
             // A group member's host as brokers see it, which for proxied clients is the gateway's.
             *value = Value::Text(Text::default());
             continue;
+        }
+        if field.name == "ClientId"
+            && let Some((own, _)) = value.as_text().and_then(Stamp::find)
+        {
+            *value = Value::from(own.to_owned());
         }
         let may_have = |layout: &Layout| layout.mentions(FieldRole::Host);
         if !field.shape.layout().is_some_and(may_have) {

@@ -226,6 +226,19 @@ impl Inbound<'_> {
         }
     }
 
+    /// A client keeps the ID of a topic whose name has moved to another. It looks up an unknown ID again, but gives up on
+    /// a denied one.
+    fn denial_of_id(&self, topic: &str) -> ResponseError {
+        let is_hidden = self
+            .names
+            .to_client(KafkaResource::Topic, topic, None)
+            .is_none();
+        match is_hidden && self.names.renames() {
+            true => ResponseError::UnknownTopicId,
+            false => ResponseError::TopicAuthorizationFailed,
+        }
+    }
+
     /// Authorises a topic named by its ID.
     fn authorize_topic_id(&mut self, id: [u8; 16]) -> Result<(), ResponseError> {
         let operation: KafkaOperation = self.rule.required(KafkaResource::Topic);
@@ -234,7 +247,7 @@ impl Inbound<'_> {
                 .names
                 .to_client(KafkaResource::Topic, &name, Some(operation))
                 .map(drop)
-                .ok_or(ResponseError::TopicAuthorizationFailed),
+                .ok_or_else(|| self.denial_of_id(&name)),
             None if self.is_last_try => Err(ResponseError::UnknownTopicId),
             None => {
                 if self.unresolved.len() < UNRESOLVED_MAX {

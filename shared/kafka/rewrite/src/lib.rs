@@ -5,6 +5,7 @@
 //! gateway.
 #![warn(missing_docs)]
 
+mod accounting;
 mod client;
 mod config_names;
 mod configs;
@@ -14,6 +15,7 @@ mod endpoints;
 mod error_text;
 mod exceptions;
 mod fetch_size;
+mod growth;
 mod inbound;
 mod membership;
 mod names;
@@ -23,16 +25,21 @@ mod pending_request;
 mod permissions;
 mod records;
 mod rejections;
+mod renaming;
 mod rewriter;
 mod sessions;
 mod streamed_fetch;
 #[cfg(test)]
 mod tests;
 mod timeouts;
+mod withheld;
 
+pub use accounting::{Incident, RecordAction, RecordOutcome, RecordReport};
 pub use client::{ClientPolicy, Cluster};
+pub use growth::{BatchHistory, Delivery, DeliveryAction, RewrittenBatches};
 pub use pending_request::{
     FatalRequestError, MalformedResponse, PendingRequest, RequestAction, ResponseAction,
 };
+pub use renaming::{Renaming, Stamp};
 pub use rewriter::{Rewriter, with_throttle_time};
 pub use streamed_fetch::StreamedFetch;

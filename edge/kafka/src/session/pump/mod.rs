@@ -7,8 +7,11 @@
 //! that they take memory only while they run.
 
 mod counting;
+mod delivery;
 mod in_flight;
+mod members;
 mod memory;
+mod outcomes;
 mod quotas;
 mod requests;
 mod responses;

@@ -23,6 +23,7 @@ use crate::{
     close_reason::CloseReason,
     cluster::{ClientInfo, resolve_topic_ids},
     frames::{FrameReader, Outbox, frame_timeout},
+    members::is_of_member,
     streams::{Sink, Source},
 };
 
@@ -49,6 +50,7 @@ impl RoundTrip for SideChannel<'_, '_> {
         let (sender, response) = oneshot::channel();
         let entry = InFlight::Internal {
             response_tx: sender,
+            broker_timeout: Duration::ZERO,
             started: Instant::now(),
         };
         self.pump.in_flight.borrow_mut().push(entry);
@@ -130,7 +132,7 @@ impl RequestLoop<'_, '_> {
         Ok(())
     }
 
-    async fn flush(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
+    pub(super) async fn flush(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
         if !outbox.has_remaining() {
             return Ok(());
         }
@@ -169,7 +171,26 @@ impl RequestLoop<'_, '_> {
                 self.authenticate(frame, outbox).await
             }
             _ if !self.authentication.admits(now_ms) => Err(CloseReason::Expired),
+            key if is_of_member(key) => {
+                Box::pin(self.forward_for_member(&head, frame, outbox)).await
+            }
             _ => self.forward(&head, frame, outbox).await,
+        }
+    }
+
+    async fn forward_for_member(
+        &mut self,
+        head: &RequestHead,
+        frame: Bytes,
+        outbox: &mut Outbox,
+    ) -> Result<(), CloseReason> {
+        // The check may send requests of its own.
+        self.renew(outbox).await?;
+        self.flush(outbox).await?;
+        let pump = self.pump;
+        match pump.check_member(head, &frame, self.side_channel()).await? {
+            Some((head, frame)) => self.forward(&head, frame, outbox).await,
+            None => self.charge(head.key, frame.len(), outbox).await.map(drop),
         }
     }
 
@@ -180,12 +201,13 @@ impl RequestLoop<'_, '_> {
         outbox: &mut Outbox,
     ) -> Result<(), CloseReason> {
         let pump = self.pump;
+        pump.begin_request(head.key);
         let span = pump.request_span(head, &frame);
         let pause = self.charge(head.key, frame.len(), outbox).await?;
         // After the charge, which may wait until the session with the broker has expired.
         self.renew(outbox).await?;
         loop {
-            let decide = || pump.rewriter.borrow_mut().request(head, frame.clone());
+            let decide = || pump.rewrite_request(head, &frame);
             match pump.api.turns.run(decide).await {
                 Decision::Forward {
                     frame: forwarded,
@@ -197,6 +219,10 @@ impl RequestLoop<'_, '_> {
                         _ => None,
                     };
                     pending.throttle_ms = pause;
+                    if pump.needs_delivery(&pending) {
+                        return Box::pin(self.deliver(forwarded, pending, produced, span, outbox))
+                            .await;
+                    }
                     outbox.push(forwarded);
                     if pending.expects_response {
                         let started = Instant::now();
@@ -332,7 +358,7 @@ impl RequestLoop<'_, '_> {
     /// Re-authenticates if the broker session has expired or soon will. Brokers check only when a
     /// request arrives, so this is lazy: a client whose own token is used may supply a new one in
     /// the meantime.
-    async fn renew(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
+    pub(super) async fn renew(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
         if self.renewal.at.is_none_or(|due| Instant::now() < due) {
             return Ok(());
         }

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use tidegate_edge_core::analytics::Meter;
 use tidegate_edge_kafka_client::login::BoundLogin;
 use tidegate_kafka_codec::{ApiKey, Frame, RequestHead};
-use tidegate_kafka_rewrite::{self as rewrite, PendingRequest, Rewriter};
+use tidegate_kafka_rewrite::{self as rewrite, PendingRequest, Renaming, Rewriter};
 use tidegate_policy::{KafkaMeasure, KafkaRate, KafkaRecords};
 use tidegate_tracer::SpanContext;
 use tokio::{
@@ -31,8 +31,10 @@ use crate::{
     authentication::{AuthenticatedClient, Authentication, Entitlement},
     close_reason::CloseReason,
     cluster::BrokerConnection,
+    members::Members,
     metrics::KafkaCells,
     record::{Connection, Denials, is_administrative, names},
+    request_outcome::DataRequest,
     session::{
         admission::Admitted,
         api_worker::ApiWorker,
@@ -60,6 +62,10 @@ pub(in crate::session) struct Pump<'s> {
     pub(super) cells: &'s KafkaCells,
     pub(super) session: Arc<KafkaSession>,
     pub(super) rewriter: RefCell<Rewriter>,
+    pub(super) renaming: Renaming,
+    pub(super) members: RefCell<Members>,
+    /// The fingerprint of the latest version that renames like this connection.
+    pub(super) same_names_in: Cell<u64>,
     /// Its quotas, each with the debt of its key.
     pub(super) rates: Vec<(KafkaRate, Arc<Throttle>)>,
     /// The application for per-topic metrics, if they are enabled.
@@ -68,6 +74,8 @@ pub(in crate::session) struct Pump<'s> {
     denials: RefCell<Denials>,
     /// Requests awaiting a response, in order.
     pub(super) in_flight: RefCell<InFlightQueue>,
+    /// The number of requests of each kind that have no outcome yet.
+    pub(super) open_requests: [Cell<u32>; DataRequest::ALL.len()],
     /// Notified when a locally generated response is queued.
     pub(super) response_ready: Notify,
     /// Notified when the queue has capacity again, or the connection is closing.
@@ -75,7 +83,7 @@ pub(in crate::session) struct Pump<'s> {
     /// Why no further requests are accepted, and since when.
     pub(super) closing: Cell<Option<(CloseReason, Instant)>>,
     /// Since when the connection's configuration has been outdated.
-    outdated_since: Cell<Option<Instant>>,
+    pub(super) outdated_since: Cell<Option<Instant>>,
     /// No further request will be queued.
     pub(super) is_input_closed: Cell<bool>,
     /// A request that gets no response may still be on its way to the broker.
@@ -147,6 +155,9 @@ impl<'s> Pump<'s> {
         Self {
             server,
             api: server.api_worker(&advertised.api),
+            renaming: Renaming::new(policy.client.names.clone()),
+            members: RefCell::default(),
+            same_names_in: Cell::new(advertised.api.fingerprint),
             advertised,
             node,
             cells,
@@ -157,6 +168,7 @@ impl<'s> Pump<'s> {
                 .then(|| session.application.as_deref().unwrap_or_default().into()),
             session,
             in_flight: RefCell::default(),
+            open_requests: Default::default(),
             response_ready: Notify::new(),
             request_ready: Notify::new(),
             closing: Cell::default(),
@@ -177,6 +189,7 @@ impl<'s> Pump<'s> {
     pub(in crate::session) async fn run(&self, ends: &mut Ends) -> CloseReason {
         let close_reason = self.forward(ends).await;
         self.fail_open_spans(close_reason);
+        self.end_open_requests(close_reason);
         let (client, broker) = (&mut ends.downstream, &mut ends.upstream);
         let shutdown = async {
             shutdown_write(&mut client.responses).await;
@@ -288,7 +301,9 @@ impl<'s> Pump<'s> {
         let plan = client.connection.plan.as_ref();
         let plan = plan.map_or("", |plan| plan.id.as_str());
         let may_stay = entitlement == Entitlement::Unchanged && newest.admits_like(own, plan);
-        let is_current = may_stay && self.is_config_current(newest.fingerprint == own.fingerprint);
+        let is_current = may_stay
+            && self.is_config_current(newest.fingerprint == own.fingerprint)
+            && self.renames_like(newest, client);
         (!is_current).then_some(CloseReason::Replaced)
     }
 
@@ -311,7 +326,11 @@ impl<'s> Pump<'s> {
                 started,
                 ..
             }) => (*started, forwarded.broker_timeout),
-            Some(InFlight::Internal { started, .. }) => (*started, Duration::ZERO),
+            Some(InFlight::Internal {
+                started,
+                broker_timeout,
+                ..
+            }) => (*started, *broker_timeout),
             Some(InFlight::Local(_)) => return None,
             None => {
                 let idle = now.duration_since(self.last_activity.get());

@@ -126,6 +126,16 @@ fn unknown_topic_ids_are_looked_up_once() {
     }
 }
 
+#[test]
+fn the_id_of_a_topic_without_a_client_name_is_unknown() {
+    let sent = json!({"Topics": [{"TopicId": "else-a", "Partitions": [{"Partition": 0}]}]});
+    let sent = message(Direction::Request, ApiKey::FETCH, 13, &sent);
+    let response = round_trip(&mut tenant(), ApiKey::FETCH, 13, &sent);
+    let topic = response.structs("Responses").next().unwrap();
+    let partition = topic.structs("Partitions").next().unwrap();
+    assert_eq!(partition.int("ErrorCode"), Some(100));
+}
+
 /// A client may have many requests in flight.
 #[test]
 fn rejections_are_stored_compactly() {

@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Context of a connection at the time its steps are bound.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct KafkaConnection {
     /// Its ID in logs.
     pub id: Text,

@@ -78,4 +78,9 @@ pub trait KafkaNames: fmt::Debug + Send + Sync {
     fn renames(&self) -> bool {
         false
     }
+
+    /// Describes how it renames topics. Steps with equal texts must rename alike, on every edge and in every release.
+    fn topic_rules(&self) -> String {
+        String::new()
+    }
 }

@@ -30,6 +30,7 @@ impl PolicyKind for KafkaTenancy {
         caller: CallerUse::None,
     };
     const CHECKS: &'static [Check<Self::Config>] = &[];
+    const RENAMES_TOPICS: bool = true;
     type Config = KafkaTenancyConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -140,5 +141,13 @@ impl KafkaNames for Tenant {
 
     fn renames(&self) -> bool {
         true
+    }
+
+    fn topic_rules(&self) -> String {
+        if !self.scope.resources.contains(&TenantResource::Topic) {
+            return String::new();
+        }
+        let shared = Vec::from_iter(self.scope.shared.iter().map(ToString::to_string));
+        format!("{} except {}", self.prefix, shared.join(","))
     }
 }

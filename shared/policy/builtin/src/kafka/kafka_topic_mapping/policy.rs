@@ -27,6 +27,7 @@ impl PolicyKind for KafkaTopicMapping {
         caller: CallerUse::None,
     };
     const CHECKS: &'static [Check<Self::Config>] = &[];
+    const RENAMES_TOPICS: bool = true;
     type Config = KafkaTopicMappingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -113,4 +113,12 @@ impl KafkaNames for Topics {
     fn renames(&self) -> bool {
         true
     }
+
+    fn topic_rules(&self) -> String {
+        let rules = self
+            .mappings
+            .iter()
+            .map(|it| format!("{}={}", it.client, it.broker));
+        Vec::from_iter(rules).join(",")
+    }
 }

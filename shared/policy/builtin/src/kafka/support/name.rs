@@ -18,6 +18,13 @@ pub(crate) struct NamePattern {
     pub(crate) is_prefix: bool,
 }
 
+impl std::fmt::Display for NamePattern {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let wildcard = if self.is_prefix { "*" } else { "" };
+        write!(formatter, "{}{wildcard}", self.text)
+    }
+}
+
 impl NamePattern {
     /// Parses a topic name, or a prefix if it ends with `*`.
     pub(crate) fn topic(source: &str, path: impl Fn() -> String) -> Result<Self, ConfigError> {

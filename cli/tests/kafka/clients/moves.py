@@ -1,0 +1,115 @@
+"""Moves the topic `orders` from log to log under running groups, each of which must read every log in full.
+
+The argument has the gateway's `servers`, two `clusters`, the API's `definition`, and the commands `tidegate` and `java`."""
+
+import json
+import subprocess
+import sys
+import threading
+import time
+from collections import defaultdict
+from pathlib import Path
+
+from confluent_kafka import Consumer, Producer
+
+SETTINGS = json.loads(sys.argv[1])
+FIRST, SECOND = SETTINGS["clusters"]
+TIMEOUT = 90
+CLASSIC = {"heartbeat.interval.ms": 1000}
+SETUPS = {
+    "librdkafka-eager": CLASSIC,
+    "librdkafka-cooperative": CLASSIC | {"partition.assignment.strategy": "cooperative-sticky"},
+    "librdkafka-consumer": {"group.protocol": "consumer"},
+}
+GROUPS = [*SETUPS, "java-eager", "java-static", "java-consumer"]
+seen = defaultdict(set)
+stop = threading.Event()
+
+
+def mapping(**topics):
+    mappings = [{"client": client, "broker": broker} for client, broker in topics.items()]
+    return [{"policy": "kafka-topic-mapping", "configuration": {"mappings": mappings}}]
+
+
+def tenancy(tenant, **more):
+    return [{"policy": "kafka-tenancy", "configuration": {"tenant": tenant} | more}]
+
+
+# Each log is longer than the one before, so that a position in the old log is valid in the new one.
+MOVES = [
+    (FIRST, "a", mapping(orders="a")),
+    (FIRST, "b", mapping(orders="b", other="c")),
+    (FIRST, "c", mapping(orders="c", other="b")),
+    (FIRST, "red.orders", tenancy("red", resources=["TOPIC"])),
+    (FIRST, "blue.orders", tenancy("blue")),
+    (SECOND, "d", mapping(orders="d")),
+    (SECOND, "orders", []),
+]
+
+
+def fill(cluster, topic, count):
+    producer = Producer({"bootstrap.servers": cluster})
+    values = [f"{topic}:{number}/{count}" for number in range(count)]
+    for value in values:
+        producer.produce(topic, value)
+    assert producer.flush(TIMEOUT) == 0
+    return set(values)
+
+
+def deploy(cluster, steps):
+    definition = json.loads(SETTINGS["definition"])
+    definition["spec"]["flows"][0]["interact"] = steps
+    definition["spec"]["endpointGroups"][0]["endpoints"][0]["configuration"]["bootstrapServers"] = cluster
+    command = [*SETTINGS["tidegate"], "apply", "-f", "-", "--deploy", "--wait"]
+    subprocess.run(command, input=json.dumps(definition), text=True, check=True)
+
+
+def read(group):
+    common = {"bootstrap.servers": SETTINGS["servers"], "auto.offset.reset": "earliest", "auto.commit.interval.ms": 500}
+    consumer = Consumer(common | {"group.id": group} | SETUPS[group])
+    consumer.subscribe(["orders"])
+    while not stop.is_set():
+        message = consumer.poll(0.5)
+        if message is not None and message.error():
+            print(group, message.error(), file=sys.stderr)
+        elif message is not None:
+            seen[group].add(message.value().decode())
+    consumer.close()
+
+
+def relay(lines):
+    for line in lines:
+        group, _, value = line.strip().partition(" ")
+        seen[group].add(value)
+
+
+def missed(topic, values):
+    deadline = time.monotonic() + TIMEOUT
+    while True:
+        lacking = [f"{group} missed {len(values - seen[group])} of {topic}" for group in GROUPS if values - seen[group]]
+        if not lacking or time.monotonic() > deadline:
+            return lacking
+        time.sleep(0.1)
+
+
+def move_all():
+    failures = missed("orders", first)
+    for index, (cluster, topic, steps) in enumerate(MOVES):
+        values = fill(cluster, topic, 50 + 20 * index)
+        deploy(cluster, steps)
+        failures += missed(topic, values)
+    return failures
+
+
+first = fill(FIRST, "orders", 30)
+deploy(FIRST, [])
+members = [*SETTINGS["java"], Path(__file__).with_name("Members.java"), SETTINGS["servers"]]
+java = subprocess.Popen(members, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+threading.Thread(target=relay, args=[java.stdout]).start()
+for name in SETUPS:
+    threading.Thread(target=read, args=[name]).start()
+try:
+    sys.exit("\n".join(move_all()) or 0)
+finally:
+    stop.set()
+    java.kill()

@@ -1,0 +1,203 @@
+//! Decides whether a member's positions belong to the logs that its connection leads to.
+
+use std::{collections::BTreeSet, io};
+
+use tidegate_edge_kafka_client::login::RoundTrip;
+use tidegate_kafka_codec::{ApiKey, typed::ResponseError};
+use tidegate_kafka_rewrite::{Renaming, Stamp};
+
+use super::{
+    coordinator::{Coordinator, Description},
+    request::{MemberRequest, Stage},
+};
+
+/// The most members that a connection remembers. It describes the others again.
+const MEMBERS_MAX: usize = 64;
+
+/// The members that one connection has checked, the least recently seen first.
+#[derive(Debug, Default)]
+pub(crate) struct Members(Vec<Member>);
+
+#[derive(Debug)]
+struct Member {
+    group: Box<str>,
+    /// Empty until the coordinator has chosen it.
+    id: Box<str>,
+    state: State,
+    /// The stamp of its latest subscription, which a heartbeat need not repeat.
+    stamp: Option<Stamp>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum State {
+    Current,
+    /// It joined without renaming or through an edge of 0.2.0. It is current while it names only these topics.
+    Unstamped(BTreeSet<String>),
+    /// See [`Description::Absent`].
+    Absent,
+    Moved,
+}
+
+/// What happens to a member's request.
+#[derive(Debug)]
+pub(crate) enum Verdict {
+    Forward(Option<Stamp>),
+    /// The member has to rejoin.
+    Fence,
+    Retry(ResponseError),
+}
+
+impl Members {
+    /// Judges a request, and removes a member whose topics have moved from its group.
+    pub(crate) async fn check(
+        &mut self,
+        request: &MemberRequest<'_>,
+        renaming: &Renaming,
+        coordinator: &mut Coordinator<'_, impl RoundTrip>,
+    ) -> io::Result<Verdict> {
+        let Some(group) = renaming.broker_group(&request.group) else {
+            // The rewriter denies it.
+            return Ok(Verdict::Forward(None));
+        };
+        let key = request.head.key;
+        let mut member = match request.stage {
+            Stage::Joining => return Ok(self.join(request, renaming)),
+            // The removal may have left the group empty, and an empty group accepts any such commit.
+            Stage::Outside if self.has_moved(&request.group) => return Ok(Verdict::Fence),
+            Stage::Outside => return Ok(Verdict::Forward(None)),
+            Stage::Joined => match self.take(request) {
+                Some(member) => member,
+                None if request.has_id_of(renaming) => Member::new(request, State::Current),
+                None => match coordinator.describe(key, &group, &request.member).await? {
+                    Description::Unavailable(error) => return Ok(Verdict::Retry(error)),
+                    description => Member::described(request, renaming, description),
+                },
+            },
+        };
+        let verdict = member.judge(request, renaming);
+        if member.state == State::Moved {
+            coordinator.remove(key, &group, &request.member).await?;
+            // A producer's connection does not see the member rejoin.
+            if key == ApiKey::TXN_OFFSET_COMMIT {
+                return Ok(verdict);
+            }
+        }
+        self.remember(member);
+        Ok(verdict)
+    }
+
+    fn join(&mut self, request: &MemberRequest<'_>, renaming: &Renaming) -> Verdict {
+        // A static member inherits the stamp and the assignment of its predecessor, unless that was removed.
+        let is_new = !request.is_static() || self.has_moved(&request.group);
+        self.0.retain(|it| {
+            *it.group != *request.group || (it.state != State::Moved && *it.id != *request.member)
+        });
+        let mut member = Member::new(request, State::Current);
+        let verdict = member.judge(request, renaming);
+        if is_new {
+            self.remember(member);
+        }
+        verdict
+    }
+
+    fn has_moved(&self, group: &str) -> bool {
+        self.0
+            .iter()
+            .any(|it| &*it.group == group && it.state == State::Moved)
+    }
+
+    fn take(&mut self, request: &MemberRequest<'_>) -> Option<Member> {
+        let find = |id: &str| {
+            self.0
+                .iter()
+                .rposition(|it| &*it.id == id && *it.group == *request.group)
+        };
+        let continues_join = request.subscribes() || request.head.key == ApiKey::SYNC_GROUP;
+        let index = find(&request.member).or_else(|| find("").filter(|_| continues_join))?;
+        let mut member = self.0.remove(index);
+        if member.id.is_empty() {
+            member.id = request.member.as_str().into();
+        }
+        Some(member)
+    }
+
+    fn remember(&mut self, member: Member) {
+        if self.0.len() >= MEMBERS_MAX {
+            self.0.remove(0);
+        }
+        self.0.push(member);
+    }
+}
+
+impl Member {
+    fn new(request: &MemberRequest<'_>, state: State) -> Self {
+        Self {
+            group: request.group.as_str().into(),
+            id: request.member.as_str().into(),
+            state,
+            stamp: None,
+        }
+    }
+
+    /// A member that may have moved counts as moved: a rejoin repeats records, but skips none.
+    fn described(
+        request: &MemberRequest<'_>,
+        renaming: &Renaming,
+        description: Description,
+    ) -> Self {
+        let (old, topics) = match description {
+            Description::Consumer { stamp, topics } => (stamp, topics),
+            // A producer would be rejected after every rejoin.
+            Description::Withheld if request.head.key != ApiKey::TXN_OFFSET_COMMIT => {
+                (Stamp::find(&request.member).map(|(_, stamp)| stamp), None)
+            }
+            _ => return Self::new(request, State::Absent),
+        };
+        let stamp = topics.as_ref().map(|topics| renaming.stamp(topics));
+        let is_visible = |topic: &String| renaming.client_topic(topic).is_some();
+        let state = match (old, topics) {
+            (Some(old), _) if old.rules == renaming.rules() => State::Current,
+            (Some(old), _) if stamp.is_some_and(|new| new.topics == old.topics) => State::Current,
+            (None, _) if !renaming.renames() => State::Current,
+            (None, Some(topics))
+                if topics.iter().all(is_visible) && !are_swapped(&topics, renaming) =>
+            {
+                State::Unstamped(topics)
+            }
+            _ => State::Moved,
+        };
+        Self {
+            stamp,
+            ..Self::new(request, state)
+        }
+    }
+
+    fn judge(&mut self, request: &MemberRequest<'_>, renaming: &Renaming) -> Verdict {
+        let is_stamped = renaming.renames() && request.subscribes();
+        let needs_topics = is_stamped || matches!(self.state, State::Unstamped(_));
+        let topics = needs_topics.then(|| request.topics(renaming)).flatten();
+        let has_moved = match &self.state {
+            State::Current => false,
+            State::Unstamped(known) => topics.as_ref().is_some_and(|it| !it.is_subset(known)),
+            // In a new cluster or namespace the broker would respond `GROUP_ID_NOT_FOUND`, which ends the consumer.
+            State::Absent => request.is_group_heartbeat(),
+            State::Moved => true,
+        };
+        if has_moved {
+            self.state = State::Moved;
+            return Verdict::Fence;
+        }
+        if let Some(topics) = topics.filter(|_| is_stamped) {
+            (self.state, self.stamp) = (State::Current, Some(renaming.stamp(&topics)));
+        }
+        Verdict::Forward(self.stamp.filter(|_| is_stamped))
+    }
+}
+
+/// Whether a topic has swapped names with another, which the names in a request cannot show.
+fn are_swapped(topics: &BTreeSet<String>, renaming: &Renaming) -> bool {
+    topics.iter().any(|topic| {
+        let other = renaming.broker_topic(topic).filter(|other| other != topic);
+        other.is_some() && other == renaming.client_topic(topic)
+    })
+}

@@ -1,0 +1,17 @@
+//! Fences the group members whose topic names now lead to other logs.
+//!
+//! A consumer keeps its positions over a reconnect, and would read and commit them in the new log. Once it is told
+//! `UNKNOWN_MEMBER_ID`, it drops them, rejoins, and starts at the new log's committed offsets.
+//!
+//! A member can reconnect to any edge, so the state is with its coordinator: a renaming connection appends a `Stamp` to
+//! the client ID with which a member joins. Each later connection compares that stamp once with its own names.
+
+mod coordinator;
+mod fencing;
+mod request;
+
+pub(crate) use self::{
+    coordinator::Coordinator,
+    fencing::{Members, Verdict},
+    request::{MemberRequest, is_of_member},
+};
