@@ -23,7 +23,7 @@ export function StepPanel({ onClose, ...props }: Props & { onClose(): void }): R
   const step = getIn(useEditor().document, path);
   const id = textAt(step, "policy");
   const policy = usePolicyFinder()(id);
-  const isPerMessage = apiType === "message" && ["publish", "subscribe"].includes(phase);
+  const isPerMessage = ["message", "native"].includes(apiType) && ["publish", "subscribe"].includes(phase);
   return (
     <Panel
       title={policy?.title ?? (id || "Step")}
@@ -59,6 +59,14 @@ export function StepPanel({ onClose, ...props }: Props & { onClose(): void }): R
           placeholder="Every message"
           description="An expression. The step runs only for the messages that meet it."
           isCode
+        />
+      )}
+      {isPerMessage && apiType === "native" && (
+        <SelectField
+          path={[...path, "onExpressionError"]}
+          label="Unreadable records"
+          placeholder="The policy decides"
+          options={[{ value: "fail", label: "Reject" }]}
         />
       )}
       <SwitchField path={[...path, "enabled"]} label="Step enabled" byDefault />

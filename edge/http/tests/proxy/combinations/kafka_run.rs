@@ -102,12 +102,10 @@ fn apply(step: &KafkaStep, input: &Input) -> Result<String, String> {
             });
             let mut record = KafkaRecord {
                 topic: topic.into(),
-                partition: 0,
-                offset: None,
-                timestamp_ms: 0,
-                key: None,
+                broker_topic: topic.into(),
                 value: Bytes::from(text(&input.body)).into(),
                 headers: headers.collect(),
+                ..KafkaRecord::default()
             };
             match records.apply(&mut record) {
                 KafkaVerdict::Keep | KafkaVerdict::Change => Ok(format!(

@@ -217,6 +217,25 @@ impl Template {
         Ok(Some(url::join(&operands).map_err(error)?.into()))
     }
 
+    /// Evaluates each literal part and each expression when the iterator reaches it. Values keep their types, and the caller
+    /// must limit their total size.
+    pub fn evaluate_parts(
+        &self,
+        scope: &dyn Scope,
+    ) -> impl Iterator<Item = Result<Value, EvalError>> {
+        let parts = match &self.parts {
+            Parts::Mixed(parts) => &**parts,
+            Parts::Literal(_) | Parts::Whole(_) => &[][..],
+        };
+        let whole = parts.is_empty().then_some(self).into_iter();
+        let mut evaluator = Evaluator::new(scope);
+        let parts = parts.iter().map(move |part| match part {
+            Part::Literal(text) => Ok(Value::Text(text.clone())),
+            Part::Expression(program) => evaluator.run(program),
+        });
+        whole.map(move |whole| whole.evaluate(scope)).chain(parts)
+    }
+
     /// Evaluates the template piece by piece, for callers that treat characters as special only in
     /// literal text, such as wildcards in a pattern.
     ///

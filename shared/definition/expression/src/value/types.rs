@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::map::ValueMap;
-use super::object::Object;
+use super::object::{ByteArray, Object};
 use super::text::Text;
 
 /// One value of the expression language.
@@ -57,6 +57,12 @@ impl Value {
             Self::Text(text) => Some(text),
             _ => None,
         }
+    }
+
+    /// Builds a byte array.
+    #[must_use]
+    pub fn byte_array(bytes: &[u8]) -> Self {
+        Self::Object(Arc::new(ByteArray(bytes.to_vec())))
     }
 
     /// Builds a list of the given values.

@@ -89,6 +89,30 @@ impl Label for PathOperator {
         &[("STARTS_WITH", Self::StartsWith), ("EQUALS", Self::Equals)];
 }
 
+/// What a Kafka step does with a record that it cannot read.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum OnExpressionError {
+    /// The policy's own rule applies.
+    #[default]
+    Default,
+    /// The record is rejected.
+    Fail,
+}
+
+impl Label for OnExpressionError {
+    const LABELS: &'static [(&'static str, Self)] =
+        &[("default", Self::Default), ("fail", Self::Fail)];
+}
+
+impl OnExpressionError {
+    /// Reads the setting from the document of a step.
+    #[must_use]
+    pub fn of_step(document: &Value) -> Self {
+        let label = document[&*step::onExpressionError].as_str();
+        label.and_then(Self::from_label).unwrap_or_default()
+    }
+}
+
 /// One use of a policy.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
@@ -106,6 +130,8 @@ pub struct Step {
     pub condition: Option<String>,
     /// An expression on each message.
     pub message_condition: Option<String>,
+    /// What happens to a Kafka record that the step cannot read.
+    pub on_expression_error: OnExpressionError,
 }
 
 /// The configuration field in which a step references a shared policy group.
@@ -304,6 +330,7 @@ impl Step {
             configuration: at.object(&step::configuration),
             condition: expression(at, &step::condition),
             message_condition: expression(at, &step::messageCondition),
+            on_expression_error: at.label(&step::onExpressionError, OnExpressionError::Default),
         }
     }
 }

@@ -37,7 +37,9 @@ pub use endpoint::{
     Endpoint, EndpointGroup, EndpointServices, HTTP_PROXY, LLM_PROXY, MCP_PROXY, Service,
     is_http_connector,
 };
-pub use flow::{Flow, PHASE_FIELDS, PathOperator, SHARED_POLICY_GROUP, Selector, Step};
+pub use flow::{
+    Flow, OnExpressionError, PHASE_FIELDS, PathOperator, SHARED_POLICY_GROUP, Selector, Step,
+};
 pub use health_check::{
     HTTP_HEALTH_CHECK, HealthCheckConfiguration, HealthCheckRule, TCP_HEALTH_CHECK,
 };

@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use serde_json::Value;
 use tidegate_expression::{Condition, ConditionEffect, Requirements};
-use tidegate_model::{Violation, api::Step};
+use tidegate_model::{
+    Violation,
+    api::{OnExpressionError, Step},
+};
 use tidegate_policy::{
     Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, Protection,
     RegisteredPolicy,
@@ -13,7 +16,7 @@ use tidegate_policy::{
 use super::{config_errors::collect_errors, denial::denies_access, deny_only::restricted};
 use crate::{
     configuration::normalized,
-    kafka::support::Conditional,
+    kafka::support::{Conditional, RecordCondition},
     registry::{find, find_security, nearest},
     routing::shared_policy_group::{Group, NoGroups, PolicyGroups, phase_of},
 };
@@ -226,25 +229,36 @@ fn compile_group(
     })
 }
 
-/// Makes a step of a message phase depend on its `messageCondition`.
+/// Applies the `messageCondition` and `onExpressionError` of a step in a message phase.
 fn with_message_condition(
     mut compiled: CompiledStep,
     step: &Step,
     path: &str,
     phase: Phase,
 ) -> Result<CompiledStep, Violation> {
-    let Some(source) = step
-        .message_condition
-        .as_ref()
-        .filter(|_| phase.is_per_message())
-    else {
-        return Ok(compiled);
-    };
-    let condition = compile_condition(source, &format!("{path}.messageCondition"))?;
-    if let CompiledPolicy::Kafka(policy) = compiled.policy {
-        compiled.policy = CompiledPolicy::Kafka(Arc::new(Conditional { policy, condition }));
+    let source = step.message_condition.as_deref();
+    let rejects_unreadable = step.on_expression_error == OnExpressionError::Fail;
+    if !phase.is_per_message() || (source.is_none() && !rejects_unreadable) {
         return Ok(compiled);
     }
+    let path = format!("{path}.messageCondition");
+    let condition = source
+        .map(|source| compile_condition(source, &path))
+        .transpose()?;
+    if let CompiledPolicy::Kafka(policy) = compiled.policy {
+        let condition = condition.zip(source).map(|(condition, source)| {
+            RecordCondition::new(compiled.policy_id, "messageCondition", source, condition)
+        });
+        compiled.policy = CompiledPolicy::Kafka(Arc::new(Conditional {
+            policy,
+            condition,
+            rejects_unreadable,
+        }));
+        return Ok(compiled);
+    }
+    let Some(condition) = condition else {
+        return Ok(compiled);
+    };
     compiled.needs |= condition.needs();
     // A step has one condition, so the other goes to a group around it.
     Ok(match compiled.condition.replace(condition) {

@@ -70,6 +70,8 @@ pub(crate) fn record(key: &str, value: &str, headers: &[(&str, &str)]) -> KafkaR
         key: Some(bytes(key)),
         value: bytes(value).into(),
         headers: headers.collect(),
+        broker_topic: "orders".into(),
+        ..KafkaRecord::default()
     }
 }
 

@@ -1,10 +1,10 @@
-//! `messageCondition` on the steps of Kafka APIs.
+//! `messageCondition` and `onExpressionError` on the steps of Kafka APIs.
 
 use std::sync::Arc;
 
 use serde_json::{Value, json};
 use tidegate_expression::Condition;
-use tidegate_model::api::Step;
+use tidegate_model::api::{OnExpressionError, Step};
 use tidegate_policy::{
     Chain, CompileContext, CompiledPolicy, KafkaBatch, KafkaPolicy as _, KafkaStep, KafkaVerdict,
     Phase,
@@ -12,7 +12,8 @@ use tidegate_policy::{
 
 use crate::{
     compile_steps,
-    kafka::support::Conditional,
+    kafka::support::{Conditional, RecordCondition},
+    policy_with_new_setting,
     routing::shared_policy_group::{Group, NoGroups},
     testing::{connection, record},
 };
@@ -26,6 +27,7 @@ fn step(policy: &str, configuration: Value, condition: Option<&str>) -> Step {
         configuration,
         condition: None,
         message_condition: condition.map(str::to_owned),
+        on_expression_error: OnExpressionError::Default,
     }
 }
 
@@ -79,10 +81,21 @@ fn the_condition_of_a_group_is_evaluated_once_for_a_record() {
     let CompiledPolicy::Kafka(policy) = Group::compiled(chain(&[append(), append()])) else {
         panic!("not for Kafka")
     };
-    let condition = Condition::compile("{#message.key == 'k'}").unwrap();
-    let steps = Conditional { policy, condition }
-        .bind(&Arc::new(connection()))
-        .unwrap();
+    let source = "{#message.key == 'k'}";
+    let condition = Condition::compile(source).unwrap();
+    let condition = Some(RecordCondition::new(
+        "group",
+        "messageCondition",
+        source,
+        condition,
+    ));
+    let steps = Conditional {
+        policy,
+        condition,
+        rejects_unreadable: false,
+    }
+    .bind(&Arc::new(connection()))
+    .unwrap();
     let [KafkaStep::Records(step)] = steps.as_slice() else {
         panic!("{steps:?}")
     };
@@ -122,5 +135,50 @@ fn a_step_without_records_applies_if_its_condition_needs_one() {
             (has_rules, has_quota),
             "{condition}"
         );
+    }
+}
+
+#[test]
+fn a_step_that_is_set_to_fail_rejects_only_what_it_cannot_read_itself() {
+    let keyed = |condition, on_expression_error| Step {
+        on_expression_error,
+        ..step(
+            "kafka-transform-key",
+            json!({"key": "{#message.key}x"}),
+            Some(condition),
+        )
+    };
+    let steps = chain(&[
+        keyed("{#message.jsonContent.a == 1}", OnExpressionError::Default),
+        keyed("{#message.key != null}", OnExpressionError::Fail),
+        keyed("{#message.jsonContent.a == 1}", OnExpressionError::Fail),
+    ]);
+    let (mut record, mut verdicts) = (record("k", "no json", &[]), Vec::new());
+    for step in steps.bind(&Arc::new(connection())).unwrap() {
+        let KafkaStep::Records(step) = step else {
+            panic!("{step:?}")
+        };
+        verdicts.push(step.apply(&mut record));
+        assert!(record.unreadable.is_some(), "{verdicts:?}");
+    }
+    let reason =
+        "kafka-transform-key cannot read a record: messageCondition: the value is not JSON";
+    assert_eq!(
+        verdicts,
+        [
+            KafkaVerdict::Change,
+            KafkaVerdict::Change,
+            KafkaVerdict::Reject(reason.to_owned())
+        ]
+    );
+}
+
+#[test]
+fn a_step_that_is_set_to_fail_needs_a_new_edge() {
+    for (setting, is_new) in [("fail", true), ("FAIL", true), ("default", false)] {
+        for policy in ["kafka-transform-key", "shared-policy-group-policy"] {
+            let flow = json!({"publish": [{"policy": policy, "onExpressionError": setting}]});
+            assert_eq!(policy_with_new_setting(&flow), is_new.then_some(policy));
+        }
     }
 }

@@ -4,6 +4,7 @@ mod caller_values;
 mod definitions;
 mod environments;
 mod kafka_conditions;
+mod kafka_records;
 mod large_bodies;
 mod messages;
 mod shared_bodies;

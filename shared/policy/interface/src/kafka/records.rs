@@ -4,14 +4,17 @@ use std::{fmt, sync::Arc};
 
 use bytes::Bytes;
 
+use super::decoded::KafkaDecoded;
 use crate::{exchange::Content, future::BoxFuture, services::Services};
 
 /// A record in transit, with the client's name for its topic. Its bytes are slices of the original
 /// batch.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct KafkaRecord {
     /// Topic it belongs to.
     pub topic: Arc<str>,
+    /// The broker's name for that topic.
+    pub broker_topic: Arc<str>,
     /// Partition it belongs to.
     pub partition: i32,
     /// Its offset; `None` while it is being produced.
@@ -24,12 +27,72 @@ pub struct KafkaRecord {
     pub value: Content,
     /// Its headers, in order; names may repeat.
     pub headers: Vec<KafkaHeader>,
+    /// Its key and value as their schemas decode them.
+    pub decoded: KafkaDecoded,
+    /// Why a step could not read it. This goes with any verdict, and the caller of the steps must report and clear it.
+    pub unreadable: Option<KafkaUnreadable>,
+}
+
+impl KafkaRecord {
+    /// Notes that a step cannot read the record, unless an earlier step has done so.
+    pub fn mark_unreadable(
+        &mut self,
+        policy: &'static str,
+        cause: KafkaUnreadableCause,
+        detail: impl Into<String>,
+    ) {
+        self.unreadable.get_or_insert_with(|| KafkaUnreadable {
+            policy,
+            cause,
+            detail: detail.into(),
+        });
+    }
+}
+
+/// A step's failure to read what it needs from a record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KafkaUnreadable {
+    /// The step's policy.
+    pub policy: &'static str,
+    /// The kind of failure.
+    pub cause: KafkaUnreadableCause,
+    /// A description for the log, which must not quote the record.
+    pub detail: String,
+}
+
+/// Why a step cannot read a record.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum KafkaUnreadableCause {
+    /// An expression fails, or has no value.
+    Expression,
+    /// An expression needs text, and the bytes are not UTF-8.
+    NotText,
+    /// The step needs JSON.
+    NotJson,
+    /// The record cannot be decoded with its schema.
+    Schema,
+    /// An expression needs the JSON of a record that has no value.
+    Tombstone,
+}
+
+impl KafkaUnreadableCause {
+    /// Returns its name in logs and analytics.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Expression => "expression",
+            Self::NotText => "not_text",
+            Self::NotJson => "not_json",
+            Self::Schema => "schema",
+            Self::Tombstone => "tombstone",
+        }
+    }
 }
 
 /// A header of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KafkaHeader {
-    /// Its name, in UTF-8.
+    /// Its name. It should be UTF-8, but nothing has checked that.
     pub name: Bytes,
     /// Its value.
     pub value: Option<Bytes>,
@@ -54,6 +117,11 @@ pub enum KafkaVerdict {
 
 /// Sees every record of a connection in one direction.
 pub trait KafkaRecords: fmt::Debug + Send + Sync {
+    /// Returns the name of its step, for logs. Binding a chain sets it.
+    fn name(&self) -> &str {
+        ""
+    }
+
     /// Inspects a record. It may modify the key, value and headers if it returns `Change`.
     fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict;
 

@@ -5,9 +5,10 @@ use super::conditions::{
     OVER_HTTP,
 };
 use crate::{
-    api::PathOperator,
+    api::{OnExpressionError, PathOperator},
     schema::{
-        Applies::{NotEnforced, Unless, With},
+        ApiType::Kafka,
+        Applies::{In, NotEnforced, Unless, With},
         Registry,
         Shape::{Any, List, Plugin, Text, Words},
         TEXTS, choice, flag, object,
@@ -76,6 +77,8 @@ object! {
         condition: Text,
         /// The same for each message.
         messageCondition: Text.applies(&[ON_MESSAGES]),
+        /// With `fail`, a record is rejected if the step or its `messageCondition` cannot read it. Otherwise the policy decides.
+        onExpressionError: choice::<OnExpressionError>().applies(&[In(&[Kafka]), ON_MESSAGES]),
         /// The settings of the policy.
         configuration: Plugin(Registry::Policies).applies(&[Unless("sharedPolicyGroupRef", &[])]),
         /// The `name` of a shared policy group that runs in place of the step.

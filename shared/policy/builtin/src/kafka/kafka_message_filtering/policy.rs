@@ -1,13 +1,12 @@
 //! Compiles and runs the `kafka-message-filtering` policy.
 
-use tidegate_expression::Condition;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     KafkaConnection, KafkaRecord, KafkaVerdict, Phase, PolicyKind, Protection,
 };
 
 use super::config::KafkaMessageFilteringConfig;
-use crate::kafka::support::{Message, RecordStep, record_policy};
+use crate::kafka::support::{Decision, RecordCondition, RecordStep, record_policy};
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -29,8 +28,9 @@ impl PolicyKind for KafkaMessageFiltering {
         if config.filter.trim().is_empty() {
             return Err(ConfigError::new("filter", "nothing", "a condition"));
         }
+        let condition = ConfigError::condition("filter", &config.filter)?;
         Ok(record_policy(Filter {
-            condition: ConfigError::condition("filter", &config.filter)?,
+            condition: RecordCondition::new(Self::NAME, "filter", &config.filter, condition),
             drops_on_error: config.exclude_messages_on_error.unwrap_or(false),
         }))
     }
@@ -38,14 +38,18 @@ impl PolicyKind for KafkaMessageFiltering {
 
 #[derive(Debug)]
 struct Filter {
-    condition: Condition,
+    condition: RecordCondition,
     drops_on_error: bool,
 }
 
 impl RecordStep for Filter {
     fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
-        let holds = self.condition.evaluate(&Message { record, connection });
-        match holds.unwrap_or(!self.drops_on_error) {
+        let is_delivered = match self.condition.decide(record, connection) {
+            Decision::Known(holds) => holds,
+            Decision::Unknown(result) => !self.drops_on_error && result != Some(false),
+            Decision::Pending => return KafkaVerdict::Undecided,
+        };
+        match is_delivered {
             true => KafkaVerdict::Keep,
             false => KafkaVerdict::Drop,
         }

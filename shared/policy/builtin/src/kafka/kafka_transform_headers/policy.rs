@@ -1,14 +1,13 @@
 //! Compiles and runs the `kafka-transform-headers` policy.
 
 use bytes::Bytes;
-use tidegate_expression::Template;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     KafkaConnection, KafkaHeader, KafkaRecord, KafkaVerdict, Phase, PolicyKind, Protection,
 };
 
 use super::config::KafkaTransformHeadersConfig;
-use crate::kafka::support::{Message, RecordStep, record_policy};
+use crate::kafka::support::{RecordStep, RecordTemplate, Rendered, record_policy, warn_of_growth};
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -23,7 +22,12 @@ impl PolicyKind for KafkaTransformHeaders {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] =
+        &[Check::Placement(|config, placement, report| {
+            if !config.add_headers.is_empty() {
+                warn_of_growth("configuration.addHeaders", placement, report);
+            }
+        })];
     type Config = KafkaTransformHeadersConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -31,7 +35,8 @@ impl PolicyKind for KafkaTransformHeaders {
         let set = set.map(|(index, header)| {
             let path = format!("addHeaders[{index}]");
             let name = name(&header.name, || format!("{path}.name"))?;
-            let value = ConfigError::template(format!("{path}.value"), &header.value)?;
+            let value =
+                RecordTemplate::compile(Self::NAME, format!("{path}.value"), &header.value)?;
             Ok((name, value))
         });
         Ok(record_policy(Transformation {
@@ -62,29 +67,31 @@ fn name(text: &str, path: impl Fn() -> String) -> Result<Bytes, ConfigError> {
 
 #[derive(Debug)]
 struct Transformation {
-    set: Box<[(Bytes, Template)]>,
+    set: Box<[(Bytes, RecordTemplate)]>,
     keep: Box<[Bytes]>,
     remove: Box<[Bytes]>,
 }
 
-impl Transformation {
-    /// Returns true if the headers changed. Each value sees the headers set before it.
-    fn transform(
-        &self,
-        record: &mut KafkaRecord,
-        connection: &KafkaConnection,
-    ) -> Result<bool, String> {
+impl RecordStep for Transformation {
+    /// Each value sees the headers set before it.
+    fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
         let mut is_changed = false;
         for (name, template) in &self.set {
-            let message = Message { record, connection };
-            let value = template.evaluate_text(&message).map_err(|error| {
-                let name = String::from_utf8_lossy(name);
-                format!("no value for the header {name}: {error}")
-            })?;
-            let Some(value) = value else {
-                continue;
+            let value = match template.render(record, connection) {
+                Ok(Rendered::Null) => continue,
+                Ok(
+                    Rendered::Complete(bytes)
+                    | Rendered::Partial(bytes)
+                    | Rendered::WithoutRecord { bytes, .. },
+                ) => Some(bytes),
+                Err(error) if error.is_pending() => return KafkaVerdict::Undecided,
+                Err(error) => {
+                    let name = String::from_utf8_lossy(name);
+                    return KafkaVerdict::Reject(format!(
+                        "no value for the header {name}: {error}"
+                    ));
+                }
             };
-            let value = Some(Bytes::copy_from_slice(value.as_bytes()));
             record.headers.retain(|header| header.name != *name);
             record.headers.push(KafkaHeader {
                 name: name.clone(),
@@ -97,16 +104,9 @@ impl Transformation {
             (self.keep.is_empty() || self.keep.contains(&header.name))
                 && !self.remove.contains(&header.name)
         });
-        Ok(is_changed || record.headers.len() != before)
-    }
-}
-
-impl RecordStep for Transformation {
-    fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
-        match self.transform(record, connection) {
-            Ok(true) => KafkaVerdict::Change,
-            Ok(false) => KafkaVerdict::Keep,
-            Err(reason) => KafkaVerdict::Reject(reason),
+        match is_changed || record.headers.len() != before {
+            true => KafkaVerdict::Change,
+            false => KafkaVerdict::Keep,
         }
     }
 }

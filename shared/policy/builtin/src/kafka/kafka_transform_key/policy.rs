@@ -1,14 +1,17 @@
 //! Compiles and runs the `kafka-transform-key` policy.
 
-use bytes::Bytes;
-use tidegate_expression::{Template, Value};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     KafkaConnection, KafkaRecord, KafkaVerdict, Phase, PolicyKind, Protection,
 };
 
 use super::config::KafkaTransformKeyConfig;
-use crate::kafka::support::{Message, RecordStep, record_policy};
+use crate::kafka::support::{
+    ReadError, RecordStep, RecordTemplate, Rendered, record_policy, warn_of_growth,
+};
+
+/// The header in which Confluent's serializers name the schema of a key.
+const KEY_SCHEMA_HEADER: &str = "__key_schema_id";
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -23,14 +26,23 @@ impl PolicyKind for KafkaTransformKey {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] =
+        &[Check::Placement(|config, placement, report| {
+            if config
+                .key
+                .as_ref()
+                .is_some_and(|key| !key.trim().is_empty())
+            {
+                warn_of_growth("configuration.key", placement, report);
+            }
+        })];
     type Config = KafkaTransformKeyConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let key = config.key.as_deref().filter(|key| !key.trim().is_empty());
         Ok(record_policy(Key {
             template: key
-                .map(|key| ConfigError::template("key", key))
+                .map(|key| RecordTemplate::compile(Self::NAME, "key".to_owned(), key))
                 .transpose()?,
             may_be_missing: config.set_unresolved_keys_to_null.unwrap_or(false),
         }))
@@ -39,7 +51,7 @@ impl PolicyKind for KafkaTransformKey {
 
 #[derive(Debug)]
 struct Key {
-    template: Option<Template>,
+    template: Option<RecordTemplate>,
     may_be_missing: bool,
 }
 
@@ -48,24 +60,35 @@ impl RecordStep for Key {
         let Some(template) = &self.template else {
             return KafkaVerdict::Keep;
         };
-        let key = template.evaluate(&Message { record, connection });
-        let key = key.map_err(|error| error.to_string());
-        record.key = match key.and_then(|key| bytes(&key).ok_or_else(|| "it is null".to_owned())) {
-            Ok(key) => Some(key),
-            Err(_reason) if self.may_be_missing => None,
-            Err(reason) => return KafkaVerdict::Reject(format!("no key for the record: {reason}")),
+        let key = match template.render(record, connection) {
+            Ok(Rendered::Complete(key)) => Ok(key),
+            Ok(Rendered::Partial(key)) => {
+                ReadError::Null.mark(record, KafkaTransformKey::NAME, "key");
+                Ok(key)
+            }
+            // With one key for all such records, compaction would delete all but the last.
+            Ok(Rendered::WithoutRecord {
+                has_null_key: true, ..
+            }) => return KafkaVerdict::Keep,
+            Ok(Rendered::WithoutRecord { .. } | Rendered::Null) => {
+                ReadError::Null.mark(record, KafkaTransformKey::NAME, "key");
+                Err(ReadError::Null)
+            }
+            Err(error) => Err(error),
         };
+        let key = match key {
+            Ok(key) => Some(key),
+            Err(error) if error.is_pending() => return KafkaVerdict::Undecided,
+            Err(_marked) if self.may_be_missing => None,
+            Err(error) => return KafkaVerdict::Reject(format!("no key for the record: {error}")),
+        };
+        if key == record.key {
+            return KafkaVerdict::Keep;
+        }
+        record.key = key;
+        record
+            .headers
+            .retain(|header| header.name != KEY_SCHEMA_HEADER);
         KafkaVerdict::Change
     }
-}
-
-/// Converts a value to record bytes; `None` for null.
-fn bytes(value: &Value) -> Option<Bytes> {
-    if let Value::Object(object) = value
-        && let Some(bytes) = object.as_bytes()
-    {
-        return Some(Bytes::copy_from_slice(bytes));
-    }
-    let text = value.to_text()?;
-    Some(Bytes::copy_from_slice(text.as_bytes()))
 }

@@ -1,25 +1,27 @@
-//! The `messageCondition` of a Kafka step.
+//! The `messageCondition` and `onExpressionError` of a Kafka step.
 
 use std::sync::Arc;
 
-use tidegate_expression::{Condition, Lookup, Scope, Segment, TimeAndRandom};
+use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_policy::{
     BindError, BoxFuture, KafkaBatch, KafkaConnection, KafkaPolicy, KafkaProducing, KafkaRecord,
     KafkaRecords, KafkaStep, KafkaVerdict, Services,
 };
 
-use super::Message;
+use super::{Decision, RecordCondition};
+use crate::kafka::schemas;
 
-/// A policy that is skipped where a condition is false.
+/// A policy that is skipped where a condition is false, or that rejects the records that it cannot read.
 #[derive(Debug)]
 pub(crate) struct Conditional {
     pub(crate) policy: Arc<dyn KafkaPolicy>,
-    pub(crate) condition: Condition,
+    pub(crate) condition: Option<RecordCondition>,
+    pub(crate) rejects_unreadable: bool,
 }
 
-/// A condition that fails applies its step, so that a malformed record cannot avoid a validation or a filter.
-fn applies(condition: &Condition, scope: &impl Scope) -> bool {
-    condition.evaluate(scope).unwrap_or(true)
+/// A condition that fails applies its step.
+fn applies(condition: Option<&RecordCondition>, scope: &WithoutRecord<'_>) -> bool {
+    condition.is_none_or(|own| own.condition.evaluate(scope).unwrap_or(true))
 }
 
 impl Conditional {
@@ -27,6 +29,7 @@ impl Conditional {
         Bound {
             step,
             condition: self.condition.clone(),
+            rejects_unreadable: self.rejects_unreadable,
             connection: Arc::clone(connection),
         }
     }
@@ -46,7 +49,7 @@ impl KafkaPolicy for Conditional {
                         topic: None,
                         connection,
                     };
-                    bound.extend(applies(&self.condition, &scope).then_some(step));
+                    bound.extend(applies(self.condition.as_ref(), &scope).then_some(step));
                 }
             }
         }
@@ -63,27 +66,60 @@ impl KafkaPolicy for Conditional {
 #[derive(Debug)]
 struct Bound<S> {
     step: S,
-    condition: Condition,
+    condition: Option<RecordCondition>,
+    rejects_unreadable: bool,
     connection: Arc<KafkaConnection>,
 }
 
-impl KafkaRecords for Bound<Vec<Arc<dyn KafkaRecords>>> {
-    fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict {
-        let (connection, mut verdict) = (&*self.connection, KafkaVerdict::Keep);
-        if applies(&self.condition, &Message { record, connection }) {
-            for step in &self.step {
-                match step.apply(record) {
-                    KafkaVerdict::Keep => {}
-                    KafkaVerdict::Change => verdict = KafkaVerdict::Change,
-                    last => return last,
-                }
+impl Bound<Vec<Arc<dyn KafkaRecords>>> {
+    fn run(&self, record: &mut KafkaRecord) -> KafkaVerdict {
+        let condition = self.condition.as_ref();
+        match condition.map(|condition| condition.decide(record, &self.connection)) {
+            Some(Decision::Known(false)) => return KafkaVerdict::Keep,
+            Some(Decision::Pending) => return KafkaVerdict::Undecided,
+            // A malformed record must not avoid a validation or a filter.
+            Some(Decision::Known(true) | Decision::Unknown(_)) | None => {}
+        }
+        let mut verdict = KafkaVerdict::Keep;
+        for step in &self.step {
+            match step.apply(record) {
+                KafkaVerdict::Keep => {}
+                KafkaVerdict::Change => verdict = KafkaVerdict::Change,
+                last => return last,
             }
         }
         verdict
     }
+}
+
+impl KafkaRecords for Bound<Vec<Arc<dyn KafkaRecords>>> {
+    fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict {
+        if !self.rejects_unreadable {
+            return self.run(record);
+        }
+        // Only this step's own mark rejects the record.
+        let earlier = record.unreadable.take();
+        let verdict = self.run(record);
+        let Some(unreadable) = &record.unreadable else {
+            record.unreadable = earlier;
+            return verdict;
+        };
+        match verdict {
+            KafkaVerdict::Undecided | KafkaVerdict::Reject(_) => verdict,
+            KafkaVerdict::Keep | KafkaVerdict::Change | KafkaVerdict::Drop => {
+                KafkaVerdict::Reject(format!(
+                    "{} cannot read a record: {}",
+                    unreadable.policy, unreadable.detail
+                ))
+            }
+        }
+    }
 
     fn prepare<'a>(&'a self, services: &'a Services) -> BoxFuture<'a, ()> {
         Box::pin(async move {
+            if self.condition.is_some() {
+                schemas::prepare(&self.connection, services).await;
+            }
             for step in &self.step {
                 step.prepare(services).await;
             }
@@ -97,7 +133,7 @@ impl KafkaProducing for Bound<Arc<dyn KafkaProducing>> {
             topic: Some(batch.topic),
             connection: &self.connection,
         };
-        if applies(&self.condition, &scope) {
+        if applies(self.condition.as_ref(), &scope) {
             self.step.check(batch)
         } else {
             Ok(())

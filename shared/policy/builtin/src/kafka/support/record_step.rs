@@ -8,19 +8,12 @@ use tidegate_policy::{
     KafkaStep, KafkaVerdict, Services,
 };
 
+use crate::kafka::schemas;
+
 /// A record step that is shared by all connections.
 pub(crate) trait RecordStep: fmt::Debug + Send + Sync + 'static {
     /// Processes one record of a connection.
     fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict;
-
-    /// Fetches missing data for a connection; see [`KafkaRecords::prepare`].
-    fn prepare<'a>(
-        &'a self,
-        _connection: &'a KafkaConnection,
-        _services: &'a Services,
-    ) -> BoxFuture<'a, ()> {
-        Box::pin(std::future::ready(()))
-    }
 }
 
 /// Wraps a record step as a compiled policy.
@@ -53,6 +46,6 @@ impl KafkaRecords for Bound {
     }
 
     fn prepare<'a>(&'a self, services: &'a Services) -> BoxFuture<'a, ()> {
-        self.step.prepare(&self.connection, services)
+        Box::pin(schemas::prepare(&self.connection, services))
     }
 }

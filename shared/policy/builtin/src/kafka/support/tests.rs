@@ -2,17 +2,14 @@
 
 use tidegate_expression::{Template, Value};
 
-use super::Message;
+use super::message::Message;
 use crate::testing::{connection, record};
 
 #[test]
 fn expressions_see_a_record_and_its_connection() {
     let connection = connection();
     let record = record("k", r#"{"id": 7}"#, &[("type", "old"), ("type", "new")]);
-    let message = Message {
-        record: &record,
-        connection: &connection,
-    };
+    let message = Message::new(&record, &connection);
     for (expression, expected) in [
         ("{#message.key}", Value::from("k")),
         ("{#message.content}", r#"{"id": 7}"#.into()),

@@ -1,0 +1,193 @@
+//! Binary data, null keys, tombstones and unreadable records in the expressions of Kafka steps.
+
+use bytes::Bytes;
+use serde_json::json;
+use tidegate_policy::{KafkaRecord, KafkaVerdict};
+
+use crate::testing::{apply, record};
+
+/// A record with a binary key and header, and JSON in Latin-1.
+fn binary() -> KafkaRecord {
+    let mut record = record("", "", &[("h", "")]);
+    record.key = Some(Bytes::from_static(b"a:\x80"));
+    record.value = Bytes::from_static(b"{\"id\": 7, \"name\": \"\xe9\"}").into();
+    record.headers[0].value = Some(Bytes::from_static(b"a:\x81"));
+    record
+}
+
+fn tombstone() -> KafkaRecord {
+    KafkaRecord {
+        value: None.into(),
+        ..text()
+    }
+}
+
+fn keyless() -> KafkaRecord {
+    KafkaRecord {
+        key: None,
+        ..text()
+    }
+}
+
+fn text() -> KafkaRecord {
+    record("k", "confidential", &[])
+}
+
+fn cause(record: &KafkaRecord) -> &'static str {
+    record.unreadable.as_ref().map_or("", |unreadable| {
+        assert!(
+            !unreadable.detail.contains("confidential"),
+            "{unreadable:?}"
+        );
+        unreadable.cause.name()
+    })
+}
+
+/// Asserts the new key, and the cause if the record is unreadable.
+fn assert_keys(record: &KafkaRecord, cases: &[(&str, &str, &str)]) {
+    let wrong = cases.iter().filter_map(|&(template, key, expected_cause)| {
+        let mut record = record.clone();
+        let verdict = apply(
+            "kafka-transform-key",
+            &json!({"key": template}),
+            &mut record,
+        );
+        let found = match (verdict, &record.key) {
+            (KafkaVerdict::Reject(_), _) => "rejected".to_owned(),
+            (_, Some(key)) => key.escape_ascii().to_string(),
+            (_, None) => "no key".to_owned(),
+        };
+        (found != key || cause(&record) != expected_cause).then_some((
+            template,
+            found,
+            record.unreadable,
+        ))
+    });
+    assert_eq!(Vec::from_iter(wrong), []);
+}
+
+#[test]
+fn bytes_are_kept_or_the_record_is_rejected() {
+    let base64 = |of| format!("{{T(java.util.Base64).getEncoder().encodeToString({of})}}");
+    let cases: [(&str, &str, &str); _] = [
+        ("eu-{#message.key}", r"eu-a:\x80", ""),
+        ("eu-{#message.metadata['key'].bytes}", r"eu-a:\x80", ""),
+        (
+            "{#message.key + #message.headers['h']}",
+            r"a:\x80a:\x81",
+            "",
+        ),
+        ("{#message.key.split(':')[1]}", r"\x80", ""),
+        ("{#message.headers.get('h')}", r"a:\x81", ""),
+        ("{#message.headers['h'][0].bytes[2]}", "-127", ""),
+        ("{#jsonPath(#message.content, '$.id')}", "7", ""),
+        (&base64("#message.key.bytes"), "YTqA", ""),
+        (&base64("#message.key.getBytes()"), "rejected", "not_text"),
+        (&base64("#message.key"), "rejected", "not_text"),
+        ("{#message.key.bytes + 'x'}", "rejected", "not_text"),
+        ("{#message.jsonContent.name}", "rejected", "not_text"),
+    ];
+    assert_keys(&binary(), &cases);
+}
+
+#[test]
+fn missing_data_does_not_give_records_a_common_key() {
+    assert_keys(
+        &keyless(),
+        &[
+            ("eu-{#message.key}", "no key", ""),
+            ("{#api.id}{#message.topic}{#message.key}", "no key", ""),
+            ("eu-{#message.key ?: ''}", "eu-", ""),
+            ("{#message.key}", "rejected", "expression"),
+        ],
+    );
+    assert_keys(
+        &tombstone(),
+        &[
+            ("eu-{#message.key}", "eu-k", ""),
+            ("eu-{#message.jsonContent.id}", "rejected", "tombstone"),
+        ],
+    );
+    assert_keys(
+        &text(),
+        &[
+            ("eu-{#message.jsonContent.id}", "rejected", "not_json"),
+            ("eu-{#message.headers['h']}", "rejected", "expression"),
+            ("{#message.key}-{#message.headers['h']}", "k-", "expression"),
+        ],
+    );
+}
+
+#[test]
+fn a_new_key_loses_the_schema_id_of_the_old_one() {
+    for (key, headers) in [("k", 1), ("new", 0)] {
+        let mut record = record("k", "v", &[("__key_schema_id", "id")]);
+        apply("kafka-transform-key", &json!({"key": key}), &mut record);
+        assert_eq!(record.headers.len(), headers);
+    }
+}
+
+#[test]
+fn a_filter_marks_the_records_that_it_cannot_read() {
+    // Whether the record is delivered by default, and with `excludeMessagesOnError`.
+    let (always, by_default, never) = ([true, true], [true, false], [false, false]);
+    let guarded = "#message.content == null || #message.jsonContent.a == 1";
+    for (record, filter, delivered, expected_cause) in [
+        (binary(), "#message.key.startsWith('a:')", always, ""),
+        (binary(), "#message.key == #message.headers['h']", never, ""),
+        (
+            binary(),
+            "#message.key.getBytes()[2] < 0",
+            by_default,
+            "not_text",
+        ),
+        (text(), "#message.headers['h'] == 'a'", never, ""),
+        (
+            text(),
+            "#message.headers['h'][0] == 'a'",
+            by_default,
+            "expression",
+        ),
+        (
+            text(),
+            "{T(Integer).parseInt(#message.content) > 0}",
+            by_default,
+            "expression",
+        ),
+        (
+            text(),
+            "#jsonPath(#message.content, '$.a') == 1",
+            by_default,
+            "not_json",
+        ),
+        (text(), "#message.jsonContent.a == 1", never, "not_json"),
+        (
+            text(),
+            "#message.jsonContent.a != 1",
+            by_default,
+            "not_json",
+        ),
+        (
+            tombstone(),
+            "#message.jsonContent.a == 1",
+            never,
+            "tombstone",
+        ),
+        (
+            tombstone(),
+            "#message.jsonContent.a != 1",
+            always,
+            "tombstone",
+        ),
+        (tombstone(), guarded, always, ""),
+    ] {
+        let found = [false, true].map(|excludes| {
+            let configuration = json!({"filter": filter, "excludeMessagesOnError": excludes});
+            let mut record = record.clone();
+            let verdict = apply("kafka-message-filtering", &configuration, &mut record);
+            assert_eq!(cause(&record), expected_cause, "{filter}");
+            verdict == KafkaVerdict::Keep
+        });
+        assert_eq!(found, delivered, "{filter}");
+    }
+}
