@@ -1,0 +1,9 @@
+//! Sends random batches through an edge with each Kafka policy, and compares records and metrics with a model.
+//!
+//! `KAFKA_SEED` chooses other batches.
+
+mod cases;
+mod connection;
+mod generate;
+mod run;
+mod tests;
