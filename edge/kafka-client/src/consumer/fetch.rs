@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt::Display, rc::Rc, time::Duration};
 
 use tidegate_kafka_codec::{
-    records::{Batch, Chunk, chunks},
+    records::{AbortedTransactions, Batch, Chunk, chunks},
     typed::{
         ResponseError,
         messages::{
@@ -19,7 +19,6 @@ use tokio::time::{Instant, sleep};
 use super::{
     Commits,
     assignment::AssignmentState,
-    transactions::AbortedTransactions,
     validation::{after_out_of_range, moved_positions},
 };
 use crate::{
@@ -209,8 +208,9 @@ fn batches(request: &Request, data: &PartitionData) -> Result<Vec<(Batch, bool)>
             request.partition, request.offset
         ))
     };
+    let listed = data.aborted_transactions.iter().flatten();
     let mut aborted =
-        AbortedTransactions::new(data.aborted_transactions.as_deref().unwrap_or_default());
+        AbortedTransactions::new(listed.map(|one| (one.first_offset, one.producer_id.0)));
     let mut batches = Vec::new();
     for chunk in data.records.iter().flat_map(chunks) {
         match chunk {

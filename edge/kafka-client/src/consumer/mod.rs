@@ -14,7 +14,6 @@ mod offset_tracker;
 mod options;
 mod reader;
 mod start;
-mod transactions;
 mod validation;
 
 pub use self::{

@@ -11,6 +11,12 @@ const MAGIC: usize = 16;
 /// Offsets of the checksum and of the data it covers.
 pub(super) const CHECKSUM: usize = 17;
 pub(super) const CHECKED: usize = 21;
+/// Offset of the distance between the base offset and the last offset.
+pub(super) const LAST_OFFSET_DELTA: usize = 23;
+/// Offset of the latest timestamp.
+pub(super) const MAX_TIMESTAMP: usize = 35;
+/// Offset of the producer's ID, which its epoch and the sequence number follow.
+pub(super) const PRODUCER: usize = 43;
 /// Offset of the record count.
 pub(super) const COUNT: usize = 57;
 /// Size of the batch header.
@@ -19,8 +25,8 @@ pub(super) const HEADER_BYTES: usize = 61;
 /// Bits of the attributes.
 pub(super) const COMPRESSION_BITS: i16 = 0b111;
 const IS_APPEND_TIME: i16 = 1 << 3;
-const IS_TRANSACTIONAL: i16 = 1 << 4;
-const IS_CONTROL: i16 = 1 << 5;
+pub(super) const IS_TRANSACTIONAL: i16 = 1 << 4;
+pub(super) const IS_CONTROL: i16 = 1 << 5;
 
 /// A part of the records of a partition.
 #[derive(Clone, Debug, PartialEq)]
@@ -78,7 +84,7 @@ fn next(left: &mut Bytes) -> Result<Chunk, RecordError> {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Batch {
     /// At least a header.
-    bytes: Bytes,
+    pub(super) bytes: Bytes,
 }
 
 /// Reads a fixed-size header field.
@@ -87,7 +93,7 @@ fn field<const N: usize>(bytes: &[u8], at: usize) -> Option<[u8; N]> {
 }
 
 impl Batch {
-    fn number<const N: usize>(&self, at: usize) -> [u8; N] {
+    pub(super) fn number<const N: usize>(&self, at: usize) -> [u8; N] {
         // All fields lie in the header, which every batch has.
         field(&self.bytes, at).unwrap_or([0; N])
     }
@@ -106,7 +112,7 @@ impl Batch {
 
     /// Returns the offset after its last record, even if compaction has removed that.
     pub fn next_offset(&self) -> i64 {
-        let last_delta = i32::from_be_bytes(self.number(23));
+        let last_delta = i32::from_be_bytes(self.number(LAST_OFFSET_DELTA));
         self.base_offset().wrapping_add(i64::from(last_delta) + 1)
     }
 
@@ -138,7 +144,28 @@ impl Batch {
     /// Returns the ID of its producer; -1 without one.
     #[must_use]
     pub fn producer_id(&self) -> i64 {
-        i64::from_be_bytes(self.number(43))
+        i64::from_be_bytes(self.number(PRODUCER))
+    }
+
+    /// Returns the epoch of its producer's ID.
+    #[must_use]
+    pub fn producer_epoch(&self) -> i16 {
+        i16::from_be_bytes(self.number(PRODUCER + 8))
+    }
+
+    /// Returns the sequence number of its first record.
+    #[must_use]
+    pub fn sequence(&self) -> i32 {
+        i32::from_be_bytes(self.number(PRODUCER + 10))
+    }
+
+    /// Returns a copy of its header, with the bytes at some offsets replaced.
+    pub(super) fn header_with(&self, fields: &[(usize, &[u8])]) -> Vec<u8> {
+        let mut header = self.bytes[..HEADER_BYTES].to_vec();
+        for (at, value) in fields {
+            header[*at..at + value.len()].copy_from_slice(value);
+        }
+        header
     }
 
     /// Whether the producer has an ID, by which the broker drops duplicates.
@@ -159,7 +186,7 @@ impl Batch {
     pub fn timestamp_ms(&self, record: &super::Record) -> i64 {
         match self.attributes() & IS_APPEND_TIME {
             0 => i64::from_be_bytes(self.number(27)).wrapping_add(record.timestamp_delta),
-            _ => i64::from_be_bytes(self.number(35)),
+            _ => i64::from_be_bytes(self.number(MAX_TIMESTAMP)),
         }
     }
 

@@ -59,9 +59,13 @@ pub(super) fn finish(
     content: &[u8],
     compression: Compression,
 ) -> Result<Bytes, RecordError> {
-    let mut bytes = compression
+    let bytes = compression
         .compress(content, header)
         .map_err(|_reason| RecordError::Corrupt(compression))?;
+    set_length_and_checksum(bytes)
+}
+
+pub(super) fn set_length_and_checksum(mut bytes: Vec<u8>) -> Result<Bytes, RecordError> {
     let length = i32::try_from(bytes.len() - LENGTH_END).map_err(|_long| RecordError::Malformed)?;
     bytes[LENGTH_END - 4..LENGTH_END].copy_from_slice(&length.to_be_bytes());
     let checksum = crc32c::crc32c(&bytes[CHECKED..]);

@@ -31,6 +31,8 @@ const XERIAL_HEADER: &[u8] = b"\x82SNAPPY\0\0\0\0\x01\0\0\0\x01";
 const XERIAL_BLOCK_BYTES: usize = 32 * 1024;
 /// Upper bound of the snappy expansion ratio: three bytes copy at most 64.
 const SNAPPY_RATIO_MAX: usize = 22;
+/// About as costly as gzip.
+const ZSTD_HIGH_LEVEL: i32 = 9;
 
 impl Compression {
     pub(super) const fn of(number: i16) -> Result<Self, RecordError> {
@@ -80,6 +82,21 @@ impl Compression {
             Ok(None) => Err(too_large),
             Err(_corrupt) => Err(RecordError::Corrupt(self)),
         }
+    }
+
+    /// Compresses better than this codec does by default, appending to `out`. Returns the codec that it has used: this one, or
+    /// gzip, which is the only one that all consumers can read.
+    pub(super) fn compress_better(self, content: &[u8], out: &mut Vec<u8>) -> io::Result<Self> {
+        let level = match self {
+            Self::Zstd => {
+                return zstd::stream::copy_encode(content, out, ZSTD_HIGH_LEVEL).map(|()| self);
+            }
+            Self::Gzip => flate2::Compression::best(),
+            Self::None | Self::Snappy | Self::Lz4 => flate2::Compression::default(),
+        };
+        let mut encoder = GzEncoder::new(out, level);
+        encoder.write_all(content)?;
+        encoder.finish().map(|_| Self::Gzip)
     }
 
     /// Compresses the records of a batch, appending to `out`.

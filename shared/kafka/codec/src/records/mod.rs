@@ -13,15 +13,19 @@ mod builder;
 mod compression;
 mod lz4;
 mod record;
+mod resizing;
 mod rewriter;
 #[cfg(test)]
 mod tests;
+mod transactions;
+mod withheld;
 
 pub use batch::{Batch, Chunk, chunks};
 pub use builder::NewBatch;
 pub use compression::Compression;
 pub use record::{Header, Record, Records};
 pub use rewriter::BatchRewriter;
+pub use transactions::AbortedTransactions;
 
 use crate::ReadError;
 

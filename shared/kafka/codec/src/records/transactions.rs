@@ -2,10 +2,9 @@
 
 use std::collections::HashSet;
 
-use tidegate_kafka_codec::typed::messages::fetch_response::AbortedTransaction;
-
 /// Follows the batches of one partition, in order.
-pub(super) struct AbortedTransactions {
+#[derive(Debug)]
+pub struct AbortedTransactions {
     /// The first offset and the producer of those that have not begun yet, the last one first.
     ahead: Vec<(i64, i64)>,
     /// The producers whose current transaction is aborted.
@@ -13,12 +12,9 @@ pub(super) struct AbortedTransactions {
 }
 
 impl AbortedTransactions {
-    pub(super) fn new(listed: &[AbortedTransaction]) -> Self {
-        let mut ahead = Vec::from_iter(
-            listed
-                .iter()
-                .map(|one| (one.first_offset, one.producer_id.0)),
-        );
+    /// Takes the first offset and the producer of each transaction that the response lists.
+    pub fn new(listed: impl IntoIterator<Item = (i64, i64)>) -> Self {
+        let mut ahead = Vec::from_iter(listed);
         ahead.sort_unstable_by(|one, other| other.cmp(one));
         Self {
             ahead,
@@ -27,7 +23,7 @@ impl AbortedTransactions {
     }
 
     /// Returns whether a transactional batch that ends before `next_offset` is aborted. A control batch ends a transaction.
-    pub(super) fn includes(&mut self, producer: i64, next_offset: i64, is_control: bool) -> bool {
+    pub fn includes(&mut self, producer: i64, next_offset: i64, is_control: bool) -> bool {
         while let Some((_, producer)) = self.ahead.pop_if(|(first, _)| *first < next_offset) {
             self.producers.insert(producer);
         }
@@ -41,16 +37,11 @@ impl AbortedTransactions {
 
 #[cfg(test)]
 mod tests {
-    use tidegate_kafka_codec::typed::messages::ProducerId;
-
     use super::*;
 
     #[test]
     fn only_the_batches_between_the_start_and_the_marker_are_aborted() {
-        let listed = AbortedTransaction::default()
-            .with_producer_id(ProducerId(7))
-            .with_first_offset(2);
-        let mut aborted = AbortedTransactions::new(&[listed]);
+        let mut aborted = AbortedTransactions::new([(2, 7)]);
         let batches = [
             (7, false),
             (7, true),
