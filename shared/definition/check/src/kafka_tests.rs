@@ -86,3 +86,28 @@ fn sasl_extension_key_must_be_alphabetic() {
         );
     }
 }
+
+#[test]
+fn steps_that_enlarge_produced_batches_get_a_notice_unless_batches_are_limited() {
+    let step = |policy: &str, configuration: Value| json!({"policy": policy, "configuration": configuration});
+    let adds = step(
+        "kafka-transform-headers",
+        json!({"addHeaders": [{"name": "a", "value": "b"}]}),
+    );
+    let removes = step("kafka-transform-headers", json!({"removeHeaders": ["a"]}));
+    let key = step("kafka-transform-key", json!({"key": "a"}));
+    let limit = step("kafka-produce-rules", json!({"batchBytesMax": 500_000}));
+    for (flow, expected) in [
+        (json!({"publish": [adds, key]}), 2),
+        (json!({"publish": [removes], "subscribe": [adds, key]}), 0),
+        (json!({"publish": [limit, adds, key]}), 0),
+    ] {
+        let mut document = api(&json!({"type": "NONE"}), true);
+        document["flows"] = json!([flow]);
+        let notices = check(&document, &[]).notices;
+        let growth = notices
+            .iter()
+            .filter(|notice| notice.code.as_str() == "batch-growth");
+        assert_eq!(growth.count(), expected, "{flow}");
+    }
+}

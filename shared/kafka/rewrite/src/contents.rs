@@ -2,17 +2,19 @@
 //! client's name of the topic.
 
 use tidegate_kafka_codec::{
-    ApiKey, Direction, FieldRole, Struct, Text, Value, layout, typed::ResponseError,
+    ApiKey, Direction, FieldRole, Struct, Value, layout, typed::ResponseError,
 };
 use tidegate_policy::KafkaResource;
 
 use crate::{
     Cluster,
     config_names::text,
+    growth::{BatchHistory, RewrittenBatches, TopicKey},
     inbound::without_arrays,
     names::Names,
-    records::{DecompressionBudget, RecordSteps},
+    records::{DecompressionBudget, RecordSteps, RecordsRejection, TopicNames},
     rejections::{Rejections, ResultArray},
+    withheld,
 };
 
 /// Context for applying record steps to one message.
@@ -21,6 +23,7 @@ pub(crate) struct RecordContext<'a> {
     pub(crate) names: &'a Names,
     pub(crate) cluster: &'a dyn Cluster,
     pub(crate) records: &'a RecordSteps,
+    pub(crate) history: &'a BatchHistory,
     /// Decompression budget of this message.
     pub(crate) budget: DecompressionBudget,
 }
@@ -33,6 +36,7 @@ impl RecordContext<'_> {
         request: &mut Struct,
         version: i16,
         rejections: &mut Rejections,
+        rewritten: &mut RewrittenBatches,
     ) -> bool {
         let acks = request.int("Acks").and_then(|acks| acks.try_into().ok());
         let layout = layout(Direction::Response, ApiKey::PRODUCE, version);
@@ -52,6 +56,7 @@ impl RecordContext<'_> {
                 is_changed = true;
                 return false;
             };
+            let broker_key = TopicKey::of(topic);
             let mut topic_key = without_arrays(topic);
             let (partitions, inner) = (topic.get_mut("PartitionData"), items.inner());
             let (Some(Value::List(partitions)), Some(inner)) = (partitions, inner) else {
@@ -62,12 +67,20 @@ impl RecordContext<'_> {
                 let Some(partition) = element.as_struct_mut() else {
                     return true;
                 };
+                if self.history.is_out_of_order(&broker_key, partition) {
+                    rejected.reject_records(element, inner, &out_of_order());
+                    return false;
+                }
+                let (sent, budget) = (records_bytes(partition), self.budget.bytes);
                 let acks = acks.unwrap_or_default();
                 let produced = self
                     .records
                     .produce(&name, acks, partition, &mut self.budget);
                 match produced {
                     Ok(changed) => {
+                        if changed {
+                            rewritten.add(&broker_key, partition, sent, budget - self.budget.bytes);
+                        }
                         is_changed |= changed;
                         true
                     }
@@ -82,7 +95,7 @@ impl RecordContext<'_> {
             }
             is_changed = true;
             if let Some(client_name @ Value::Text(_)) = topic_key.by_role_mut(FieldRole::Topic) {
-                *client_name = Value::Text(name);
+                *client_name = Value::Text(name.client);
             }
             rejections.reject_parts(topic_key, items, rejected);
             !partitions.is_empty()
@@ -100,10 +113,13 @@ impl RecordContext<'_> {
             let partitions = partitions.into_iter().flatten();
             for partition in partitions.filter_map(Value::as_struct_mut) {
                 if let Some(name) = &name {
+                    withheld::remove_aborted(partition);
                     self.records.fetch(name, partition, &mut self.budget);
+                    withheld::mark_end(partition);
                 } else {
                     // The topic's policies are unknown. The client will look it up again, and the
                     // gateway with it.
+                    self.budget.report.add_error(ResponseError::UnknownTopicId);
                     let code = ResponseError::UnknownTopicId.code();
                     partition.set("ErrorCode", Value::Int(code.into()));
                     partition.set("Records", Value::Bytes(bytes::Bytes::new()));
@@ -112,8 +128,8 @@ impl RecordContext<'_> {
         }
     }
 
-    /// Returns the client's name of a topic.
-    fn name(&self, topic: &Struct) -> Option<Text> {
+    /// Returns the names of a topic.
+    fn name(&self, topic: &Struct) -> Option<TopicNames> {
         let name = match topic.by_role(FieldRole::Topic) {
             Some(Value::Text(name)) => name.clone(),
             _ => self
@@ -121,6 +137,21 @@ impl RecordContext<'_> {
                 .topic(topic.by_role(FieldRole::TopicId)?.as_id()?)?,
         };
         let client_name = self.names.to_client(KafkaResource::Topic, &name, None)?;
-        Some(text(&name, client_name))
+        Some(TopicNames {
+            client: text(&name, client_name),
+            broker: name,
+        })
     }
+}
+
+fn records_bytes(partition: &Struct) -> usize {
+    let records = partition.get("Records").and_then(Value::as_bytes);
+    records.map_or(0, bytes::Bytes::len)
+}
+
+fn out_of_order() -> RecordsRejection {
+    RecordsRejection::new(
+        ResponseError::OutOfOrderSequenceNumber,
+        "an earlier batch was too large",
+    )
 }

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use tidegate_kafka_codec::{ApiKey, Direction, Frame, ReadError, Struct, layout};
 use tidegate_policy::KafkaRecords;
 
+use crate::growth::RewrittenBatches;
 use crate::naming::NameContext;
 
 /// The action for a request.
@@ -25,8 +26,8 @@ pub enum RequestAction {
     /// rejected.
     Unresolved(Vec<[u8; 16]>),
     /// Steps lack data to decide on its records. Let them [prepare](KafkaRecords::prepare) and
-    /// retry the request; records that are still undecided are then rejected with a retriable
-    /// error.
+    /// retry the request; records that are still undecided after a few rounds are rejected with a
+    /// retriable error.
     Undecided(Vec<Arc<dyn KafkaRecords>>),
     /// No response is possible: close the connection, as a broker would.
     Close(FatalRequestError),
@@ -59,6 +60,8 @@ pub struct PendingRequest {
     /// Throttle time for the client. Set it before the response is rewritten; the broker's may be
     /// longer.
     pub throttle_ms: u32,
+    /// The produced batches that steps have changed.
+    pub rewritten: RewrittenBatches,
     /// Encoded form of [`PendingRequest::rejected`]; decoded, it takes a hundred times the space it
     /// had in the request.
     pub(crate) rejected: Option<Bytes>,
@@ -68,8 +71,8 @@ pub struct PendingRequest {
     pub(crate) is_auto_create_blocked: bool,
     /// The share session that starts if the broker accepts the request.
     pub(crate) new_share_session: Option<ShareSession>,
-    /// Whether steps have prepared for the records in the response.
-    pub(crate) is_prepared: bool,
+    /// How often steps have prepared for the records in the response.
+    pub(crate) preparations: u8,
 }
 
 impl PendingRequest {
@@ -82,10 +85,10 @@ impl PendingRequest {
         layout.read(rejected, 0).ok()
     }
 
-    /// Returns the size of the retained error response.
+    /// Returns the size of what is retained for the response.
     #[must_use]
     pub fn retained_bytes(&self) -> usize {
-        self.rejected.as_ref().map_or(0, Bytes::len)
+        self.rejected.as_ref().map_or(0, Bytes::len) + self.rewritten.retained_bytes()
     }
 }
 

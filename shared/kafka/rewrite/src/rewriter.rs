@@ -13,6 +13,7 @@ use tidegate_policy::KafkaResource;
 use crate::{
     ClientPolicy, Cluster, FatalRequestError, MalformedResponse, PendingRequest, RequestAction,
     ResponseAction,
+    accounting::RecordReport,
     config_names::text,
     configs,
     contents::RecordContext,
@@ -21,6 +22,7 @@ use crate::{
     endpoints::rewrite_addresses,
     exceptions::ADMIN_CLIENT,
     fetch_size::cap_fetch_size,
+    growth::{BatchHistory, RewrittenBatches},
     inbound::{Inbound, is_named},
     names::Names,
     naming::NameContext,
@@ -33,9 +35,14 @@ use crate::{
     timeouts::{DEFAULT_REBALANCE_TIMEOUT, broker_timeout},
 };
 
+/// How often steps may prepare for one message. The schema and the subjects, of keys and values, are found in turn.
+pub(crate) const PREPARATIONS_MAX: u8 = 4;
+
 /// Rewriter for the messages between one client and its broker.
 #[derive(Debug)]
 pub struct Rewriter {
+    /// What the broker has done with the batches that steps have changed.
+    pub batches: BatchHistory,
     names: Names,
     records: RecordSteps,
     creation: AutoCreation,
@@ -51,6 +58,7 @@ pub struct Rewriter {
     fetch_bytes_max: Option<i32>,
     /// Retry state of the next request.
     attempt: Attempt,
+    report: Option<Box<RecordReport>>,
 }
 
 /// An undecidable request is returned to the caller, which retries it after fetching the missing
@@ -61,8 +69,20 @@ enum Attempt {
     First,
     /// Its topics were looked up.
     Resolved,
-    /// Steps have prepared for the records in it, too.
-    Prepared,
+    /// Steps have prepared for the records in it, too, so many times.
+    Prepared(u8),
+}
+
+impl Attempt {
+    /// Returns the attempt after another preparation, unless that is one too many.
+    fn after_preparing(self) -> Option<Self> {
+        match self {
+            Self::First | Self::Resolved => Some(Self::Prepared(1)),
+            Self::Prepared(times) => {
+                (times < PREPARATIONS_MAX).then_some(Self::Prepared(times + 1))
+            }
+        }
+    }
 }
 
 impl Rewriter {
@@ -76,6 +96,7 @@ impl Rewriter {
                 subscribe: client.subscribe,
                 producing: client.producing,
             },
+            batches: BatchHistory::default(),
             creation: AutoCreation::default(),
             sessions: Sessions::default(),
             cluster,
@@ -84,6 +105,7 @@ impl Rewriter {
             learns_topics: client.learns_topics,
             fetch_bytes_max: client.fetch_bytes_max,
             attempt: Attempt::First,
+            report: None,
         }
     }
 
@@ -151,6 +173,11 @@ impl Rewriter {
         client_topic_name.map_or(topic, Text::from_string)
     }
 
+    /// Takes the outcomes of the records in the last request or response; `None` if no step has seen it, or it is undecided.
+    pub fn take_report(&mut self) -> Option<Box<RecordReport>> {
+        self.report.take()
+    }
+
     /// Rewrites or rejects a client request.
     pub fn request(&mut self, head: &RequestHead, frame: Bytes) -> RequestAction {
         let RequestHead { key, version, .. } = *head;
@@ -162,6 +189,9 @@ impl Rewriter {
         } else {
             reject(head, &frame, ResponseError::UnsupportedVersion)
         };
+        if let (Some(report), Err(_) | Ok(RequestAction::Close(_))) = (&mut self.report, &action) {
+            report.reject_all();
+        }
         action.unwrap_or_else(|error| {
             RequestAction::Close(match error {
                 ReadError::Unknown => FatalRequestError::Unknown { key, version },
@@ -235,6 +265,7 @@ impl Rewriter {
             names: &self.names,
             cluster: &*self.cluster,
             records: &self.records,
+            history: &self.batches,
         }
     }
 
@@ -257,11 +288,12 @@ impl Rewriter {
             expects_response: expects_response(head, frame)?,
             broker_timeout: timeout,
             throttle_ms: 0,
+            rewritten: RewrittenBatches::default(),
             rejected: None,
             naming: None,
             is_auto_create_blocked: false,
             new_share_session: None,
-            is_prepared: false,
+            preparations: 0,
         })
     }
 
@@ -300,21 +332,24 @@ impl Rewriter {
         };
         is_changed = inbound.is_changed;
         if !inbound.unresolved.is_empty() {
-            let unresolved = inbound.unresolved;
             self.attempt = Attempt::Resolved;
-            return Ok(RequestAction::Unresolved(unresolved));
+            return Ok(RequestAction::Unresolved(inbound.unresolved));
         }
         if key == ApiKey::METADATA {
             pending.is_auto_create_blocked = self.creation.restrict(&mut body, &self.names);
             is_changed |= pending.is_auto_create_blocked;
         }
         if key == ApiKey::PRODUCE && self.records.inspects_produced() {
-            let mut record_context = self.record_context(frame.len());
-            is_changed |= record_context.produce(&mut body, version, &mut rejections);
-            if record_context.budget.is_undecided && attempt != Attempt::Prepared {
-                self.attempt = Attempt::Prepared;
+            let mut context = self.record_context(frame.len());
+            is_changed |=
+                context.produce(&mut body, version, &mut rejections, &mut pending.rewritten);
+            if context.budget.is_undecided
+                && let Some(next) = attempt.after_preparing()
+            {
+                self.attempt = next;
                 return Ok(RequestAction::Undecided(self.records.publish.clone()));
             }
+            self.report = Some(Box::new(context.budget.report));
         }
         if !rejections.is_empty() {
             if !pending.expects_response {
@@ -384,11 +419,11 @@ impl Rewriter {
             ApiKey::FETCH if self.records.inspects_fetched() => {
                 let mut record_context = self.record_context(frame.len());
                 record_context.fetch(&mut body);
-                if record_context.budget.is_undecided
-                    && !mem::replace(&mut pending.is_prepared, true)
-                {
+                if record_context.budget.is_undecided && pending.preparations < PREPARATIONS_MAX {
+                    pending.preparations += 1;
                     return Ok(ResponseAction::Undecided(self.records.subscribe.clone()));
                 }
+                self.report = Some(Box::new(record_context.budget.report));
             }
             ApiKey::METADATA if pending.is_auto_create_blocked => {
                 self.creation

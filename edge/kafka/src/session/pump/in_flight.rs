@@ -34,6 +34,8 @@ pub(super) enum InFlight {
     /// One of the edge's own requests; its response is not sent to the client.
     Internal {
         response_tx: oneshot::Sender<Bytes>,
+        /// How long the request allows the broker to wait.
+        broker_timeout: Duration,
         started: Instant,
     },
 }
@@ -107,7 +109,8 @@ impl InFlightQueue {
     pub(super) fn timeout_max(&self) -> Duration {
         let timeouts = self.queue.iter().map(|entry| match entry {
             InFlight::Broker { pending, .. } => pending.broker_timeout,
-            InFlight::Local(_) | InFlight::Internal { .. } => Duration::ZERO,
+            InFlight::Internal { broker_timeout, .. } => *broker_timeout,
+            InFlight::Local(_) => Duration::ZERO,
         });
         timeouts.max().unwrap_or_default()
     }

@@ -3,7 +3,7 @@
 use std::io::ErrorKind;
 
 use bytes::{Buf as _, Bytes};
-use tidegate_kafka_codec::{ApiKey, correlation};
+use tidegate_kafka_codec::{ApiKey, Frame, correlation};
 use tidegate_kafka_rewrite::ResponseAction;
 use tidegate_policy::KafkaMeasure;
 use tokio::time::Instant;
@@ -77,8 +77,10 @@ impl Pump<'_> {
                 CloseReason::ClusterBroken
             })?;
             let has_more = frame.is_some();
-            if let Some(frame) = frame {
-                self.handle_response(frame, &mut outbox).await?;
+            if let Some(frame) = frame
+                && let Some(response) = self.handle_response(frame).await?
+            {
+                outbox.push(response);
             }
             // The next response may have to wait for its quota, and must not hold back those before it.
             if has_more
@@ -121,8 +123,11 @@ impl Pump<'_> {
         }
     }
 
-    /// Delivers a broker frame to the client, or to the edge's own request.
-    async fn handle_response(&self, frame: Bytes, outbox: &mut Outbox) -> Result<(), CloseReason> {
+    /// Returns a broker frame as the client gets it, or passes it to the edge's own request.
+    pub(super) async fn handle_response(
+        &self,
+        mut frame: Bytes,
+    ) -> Result<Option<Frame>, CloseReason> {
         self.awaiting_broker_since.set(Some(Instant::now()));
         let entry = self.pop_in_flight(&mut self.in_flight.borrow_mut());
         let (mut pending, started, produced, span) = match entry {
@@ -138,7 +143,7 @@ impl Pump<'_> {
             }) => {
                 // The caller may have given up; the connection is closing anyway then.
                 let _ = response.send(frame);
-                return Ok(());
+                return Ok(None);
             }
             Some(InFlight::Local(_)) | None => {
                 return Err(self.protocol_error("a response without a request"));
@@ -147,6 +152,7 @@ impl Pump<'_> {
         if correlation(&frame) != Ok(pending.correlation) {
             return Err(self.protocol_error("a response with the wrong correlation ID"));
         }
+        self.observe_batches(&pending, &mut frame)?;
         let took_ms = self.record_response(pending.key, started, frame.len());
         // The throttle time started with the request.
         pending.throttle_ms = pending.throttle_ms.saturating_sub(took_ms);
@@ -156,11 +162,7 @@ impl Pump<'_> {
             pending.throttle_ms = pending.throttle_ms.max(pause);
         }
         loop {
-            let rewrite = || {
-                self.rewriter
-                    .borrow_mut()
-                    .response(&mut pending, frame.clone())
-            };
+            let rewrite = || self.rewrite_response(&mut pending, &frame);
             let outcome = self.api.turns.run(rewrite).await;
             match outcome.map_err(|error| self.protocol_error(&error.to_string()))? {
                 ResponseAction::Forward(response) => {
@@ -173,8 +175,7 @@ impl Pump<'_> {
                     if let Some(mut span) = span {
                         spans::record_response(&mut span, &pending, &response);
                     }
-                    outbox.push(response);
-                    return Ok(());
+                    return Ok(Some(response));
                 }
                 ResponseAction::Undecided(steps) => {
                     self.without_broker_timeout(self.prepare(&steps)).await
