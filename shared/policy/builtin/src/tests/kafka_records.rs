@@ -43,10 +43,13 @@ fn cause(record: &KafkaRecord) -> &'static str {
     })
 }
 
-/// Asserts the new key, and the cause if the record is unreadable.
+/// Asserts the new key of a produced record, and the cause if the record is unreadable.
 fn assert_keys(record: &KafkaRecord, cases: &[(&str, &str, &str)]) {
     let wrong = cases.iter().filter_map(|&(template, key, expected_cause)| {
-        let mut record = record.clone();
+        let mut record = KafkaRecord {
+            offset: None,
+            ..record.clone()
+        };
         let verdict = apply(
             "kafka-transform-key",
             &json!({"key": template}),
@@ -189,5 +192,37 @@ fn a_filter_marks_the_records_that_it_cannot_read() {
             verdict == KafkaVerdict::Keep
         });
         assert_eq!(found, delivered, "{filter}");
+    }
+}
+
+#[test]
+fn a_missing_part_of_a_key_or_an_unreadable_header_does_not_stop_a_consumer() {
+    let key = json!({"key": "eu-{#message.jsonContent.id}"});
+    let mut record = tombstone();
+    let verdict = apply("kafka-transform-key", &key, &mut record);
+    assert_eq!(
+        (verdict, cause(&record)),
+        (KafkaVerdict::Change, "tombstone")
+    );
+
+    let header = json!({"addHeaders": [{"name": "h", "value": "{#message.key.getBytes()}"}]});
+    let mut record = binary();
+    let verdict = apply("kafka-transform-headers", &header, &mut record);
+    assert_eq!(
+        (verdict, cause(&record)),
+        (KafkaVerdict::Change, "not_text")
+    );
+    assert_eq!(record.headers[0].value, None);
+}
+
+#[test]
+fn a_schema_id_is_removed_only_by_its_name() {
+    for (configuration, headers) in [
+        (json!({"whitelistHeaders": ["a"]}), 1),
+        (json!({"removeHeaders": ["__value_schema_id"]}), 0),
+    ] {
+        let mut record = record("k", "v", &[("__value_schema_id", "id")]);
+        apply("kafka-transform-headers", &configuration, &mut record);
+        assert_eq!(record.headers.len(), headers);
     }
 }

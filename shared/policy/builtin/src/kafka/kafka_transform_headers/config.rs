@@ -13,7 +13,7 @@ pub struct KafkaTransformHeadersConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<RecordHeaderConfig>>")]
     pub add_headers: Vec<RecordHeaderConfig>,
-    /// If not empty, only headers of these names are kept, after setting.
+    /// If not empty, only headers of these names and schema IDs are kept, after setting.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub whitelist_headers: Vec<String>,

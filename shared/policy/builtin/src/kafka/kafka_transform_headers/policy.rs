@@ -7,7 +7,12 @@ use tidegate_policy::{
 };
 
 use super::config::KafkaTransformHeadersConfig;
-use crate::kafka::support::{RecordStep, RecordTemplate, Rendered, record_policy, warn_of_growth};
+use crate::kafka::support::{
+    ReadError, RecordStep, RecordTemplate, Rendered, record_policy, warn_of_growth,
+};
+
+/// A whitelist keeps these, because a record cannot be decoded without them.
+const SCHEMA_HEADERS: [&[u8]; 2] = [b"__key_schema_id", b"__value_schema_id"];
 
 /// The kind of policy.
 #[derive(Debug)]
@@ -85,6 +90,8 @@ impl RecordStep for Transformation {
                     | Rendered::WithoutRecord { bytes, .. },
                 ) => Some(bytes),
                 Err(error) if error.is_pending() => return KafkaVerdict::Undecided,
+                // A rejection would stop the consumer. The stored header must still be replaced.
+                Err(ReadError::NotText) if record.offset.is_some() => None,
                 Err(error) => {
                     let name = String::from_utf8_lossy(name);
                     return KafkaVerdict::Reject(format!(
@@ -101,7 +108,9 @@ impl RecordStep for Transformation {
         }
         let before = record.headers.len();
         record.headers.retain(|header| {
-            (self.keep.is_empty() || self.keep.contains(&header.name))
+            (self.keep.is_empty()
+                || self.keep.contains(&header.name)
+                || SCHEMA_HEADERS.contains(&&*header.name))
                 && !self.remove.contains(&header.name)
         });
         match is_changed || record.headers.len() != before {

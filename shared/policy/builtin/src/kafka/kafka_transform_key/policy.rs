@@ -70,6 +70,11 @@ impl RecordStep for Key {
             Ok(Rendered::WithoutRecord {
                 has_null_key: true, ..
             }) => return KafkaVerdict::Keep,
+            // A fetched record is not compacted, and its rejection would stop the consumer.
+            Ok(Rendered::WithoutRecord { bytes, .. }) if record.offset.is_some() => {
+                ReadError::Null.mark(record, KafkaTransformKey::NAME, "key");
+                Ok(bytes)
+            }
             Ok(Rendered::WithoutRecord { .. } | Rendered::Null) => {
                 ReadError::Null.mark(record, KafkaTransformKey::NAME, "key");
                 Err(ReadError::Null)
