@@ -146,7 +146,10 @@ impl Frame {
     /// Wraps content that is forwarded unchanged.
     #[must_use]
     pub fn unchanged(content: Bytes) -> Self {
-        Self::new(vec![content])
+        // With room for the length, which saves each forwarded frame a reallocation.
+        let mut pieces = Vec::with_capacity(2);
+        pieces.push(content);
+        Self::new(pieces)
     }
 
     fn new(mut pieces: Vec<Bytes>) -> Self {

@@ -35,7 +35,7 @@ pub use fetch::{FetchCursor, FetchHead};
 pub use frame::{Frame, RequestHead, correlation, request, response, response_body};
 /// Kafka's strings, as slices of the frame they came in.
 pub use kafka_protocol::protocol::StrBytes as Text;
-pub use peek::{has_only_numbers, peek_response};
+pub use peek::{has_only_numbers, peek_errors, peek_response};
 pub use read::{ReadError, TEXT_BYTES_MAX};
 pub use schema::{Direction, Field, FieldRole, Layout, Shape, layout};
 pub use sniff::{OtherProtocol, detect_protocol};

@@ -6,7 +6,7 @@ use crate::{
     ApiKey, RequestHead, Value,
     frame::response_body_offset,
     read::{ReadError, Reader},
-    schema::{Direction, Field, Layout, Shape, layout},
+    schema::{Direction, Field, FieldRole, Layout, Shape, layout},
 };
 
 impl RequestHead {
@@ -50,7 +50,49 @@ pub fn has_only_numbers(frame: &Bytes, key: ApiKey, version: i16) -> bool {
     layout.skip_numbers(&mut reader).is_some() && reader.at() == frame.len()
 }
 
+/// Calls `found` with each error code of a response other than 0, at any depth. Nothing else is decoded or allocated.
+///
+/// # Errors
+/// [`ReadError::Unknown`] for an unknown kind or version, else what is wrong with the response.
+pub fn peek_errors(
+    frame: &Bytes,
+    key: ApiKey,
+    version: i16,
+    found: &mut dyn FnMut(i16),
+) -> Result<(), ReadError> {
+    let layout = layout(Direction::Response, key, version).ok_or(ReadError::Unknown)?;
+    layout.find_errors(
+        &mut Reader::new(frame, response_body_offset(frame, key, version)?),
+        found,
+    )
+}
+
 impl Layout {
+    fn find_errors(
+        &self,
+        reader: &mut Reader<'_>,
+        found: &mut dyn FnMut(i16),
+    ) -> Result<(), ReadError> {
+        for field in &self.fields[..self.tagged] {
+            match &field.shape {
+                Shape::Int16 if field.role == Some(FieldRole::Error) => match reader.int16()? {
+                    0 => {}
+                    code => found(code),
+                },
+                Shape::Structs(layout) => {
+                    for _ in 0..reader.length(self.is_flexible, false)?.unwrap_or_default() {
+                        layout.find_errors(reader, found)?;
+                    }
+                }
+                _ => field.skip(reader, self.is_flexible)?,
+            }
+        }
+        if self.is_flexible {
+            reader.tags(|_, reader, length| reader.skip(length))?;
+        }
+        Ok(())
+    }
+
     /// Skips a structure; `None` as soon as it has anything but numbers, nulls and arrays of such structures.
     fn skip_numbers(&self, reader: &mut Reader<'_>) -> Option<()> {
         for field in &self.fields[..self.tagged] {

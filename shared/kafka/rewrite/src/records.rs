@@ -4,7 +4,7 @@
 //! but not offsets: an emptied batch still advances the offset. Produced records cannot be dropped,
 //! because the broker counts them.
 
-use std::sync::Arc;
+use std::{mem, sync::Arc};
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{
@@ -16,19 +16,22 @@ use tidegate_policy::{
     KafkaBatch, KafkaHeader, KafkaProducing, KafkaRecord, KafkaRecords, KafkaVerdict,
 };
 
+use crate::accounting::{Incident, RecordAction, RecordReport};
+
 /// Maximum decompressed size of an inspected batch. By default brokers accept batches of 1 MiB as
 /// sent.
-const BATCH_BYTES_MAX: usize = 64 * 1024 * 1024;
+pub(crate) const BATCH_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// Additional expansion allowed across all batches of a message; text rarely compresses better.
 const RATIO_MAX: usize = 16;
 
-/// Decompression budget and undecided flag of one message.
+/// Decompression budget of one message, with what the steps have decided so far.
 #[derive(Debug)]
 pub(crate) struct DecompressionBudget {
     /// Remaining decompressed bytes. One message may hold thousands of batches.
     pub(crate) bytes: usize,
     /// Whether a step lacked data to decide.
     pub(crate) is_undecided: bool,
+    pub(crate) report: RecordReport,
 }
 
 impl DecompressionBudget {
@@ -39,12 +42,20 @@ impl DecompressionBudget {
                 .saturating_mul(RATIO_MAX)
                 .saturating_add(BATCH_BYTES_MAX),
             is_undecided: false,
+            report: RecordReport::default(),
         }
     }
 
     /// Returns true if a batch of the maximum size still fits.
     fn fits_any_batch(&self) -> bool {
         self.bytes >= BATCH_BYTES_MAX
+    }
+
+    /// Charges the cost of decoding a record.
+    fn charge(&mut self, bytes: usize) -> Result<(), RecordError> {
+        let left = self.bytes.checked_sub(bytes);
+        self.bytes = left.unwrap_or(0);
+        left.map(drop).ok_or(RecordError::TooLarge(BATCH_BYTES_MAX))
     }
 
     /// Decompresses a batch. A failure is charged the full limit, since it may have cost as much
@@ -75,15 +86,55 @@ pub(crate) struct RecordsRejection {
     pub(crate) message: String,
     /// Offset of the offending record within its batch.
     pub(crate) record: Option<i32>,
+    cause: Cause,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Cause {
+    Invalid,
+    /// A producer check, with the name of its step.
+    Check(String),
+    Unreadable,
+    Undecided,
 }
 
 impl RecordsRejection {
-    fn new(error: ResponseError, message: impl Into<String>) -> Self {
+    pub(crate) fn new(error: ResponseError, message: impl Into<String>) -> Self {
         Self {
             error,
             message: message.into(),
             record: None,
+            cause: Cause::Invalid,
         }
+    }
+
+    fn because(self, cause: Cause) -> Self {
+        Self { cause, ..self }
+    }
+
+    /// Accounts for the records of the batch, which is `None` if not even its header is readable.
+    fn report(&self, batch: Option<&Batch>, location: &BatchLocation, report: &mut RecordReport) {
+        let whole = Incident {
+            action: match self.cause {
+                Cause::Undecided => RecordAction::Undecided,
+                _ => RecordAction::Rejected,
+            },
+            is_unreadable: self.cause == Cause::Unreadable,
+            step: match &self.cause {
+                Cause::Check(step) => Some(step.clone()),
+                _ => None,
+            },
+            topic: Arc::clone(&location.topic),
+            partition: location.partition,
+            offset: batch
+                .filter(|_| !location.is_produced)
+                .map(Batch::base_offset),
+            // A message about one record may quote it.
+            cause: self
+                .record
+                .map_or_else(|| self.message.clone(), |_| self.error.to_string()),
+        };
+        report.reject_batch(batch.map_or(1, declared_records), self.error, whole);
     }
 
     fn unreadable(error: &RecordError) -> Self {
@@ -95,7 +146,7 @@ impl RecordsRejection {
                 ResponseError::CorruptMessage
             }
         };
-        Self::new(code, error.to_string())
+        Self::new(code, error.to_string()).because(Cause::Unreadable)
     }
 
     /// Uses error codes on which clients retry.
@@ -105,27 +156,36 @@ impl RecordsRejection {
         } else {
             ResponseError::KafkaStorageError
         };
-        Self::new(error, "a policy cannot decide on the records now")
+        Self::new(error, "a policy cannot decide on the records now").because(Cause::Undecided)
     }
 
     /// Legacy batches have no headers, and nest when compressed.
     fn legacy_format() -> Self {
         let message = "records in a format older than Kafka 0.11 cannot be inspected";
-        Self::new(ResponseError::UnsupportedForMessageFormat, message)
+        Self::new(ResponseError::UnsupportedForMessageFormat, message).because(Cause::Unreadable)
     }
+}
+
+/// The names of a topic on both sides.
+#[derive(Debug)]
+pub(crate) struct TopicNames {
+    pub(crate) client: Text,
+    pub(crate) broker: Text,
 }
 
 /// Topic, partition and direction of a batch.
 struct BatchLocation {
     topic: Arc<str>,
+    broker_topic: Arc<str>,
     partition: i32,
     is_produced: bool,
 }
 
 impl BatchLocation {
-    fn new(topic: &Text, partition: Option<i64>, is_produced: bool) -> Self {
+    fn new(topic: &TopicNames, partition: Option<i64>, is_produced: bool) -> Self {
         Self {
-            topic: Arc::from(&**topic),
+            topic: Arc::from(&*topic.client),
+            broker_topic: Arc::from(&*topic.broker),
             // It was decoded from an `i32`.
             partition: partition
                 .and_then(|index| index.try_into().ok())
@@ -146,14 +206,13 @@ impl RecordSteps {
         !self.subscribe.is_empty()
     }
 
-    /// Applies the steps to one `PartitionData` element of a produce request. `topic` is the
-    /// client-side name. Returns true if the records changed.
+    /// Applies the steps to one `PartitionData` element of a produce request. Returns true if the records changed.
     ///
     /// # Errors
     /// None of the records may reach the broker.
     pub(crate) fn produce(
         &self,
-        topic: &Text,
+        topic: &TopicNames,
         acks: i16,
         partition: &mut Struct,
         budget: &mut DecompressionBudget,
@@ -162,23 +221,24 @@ impl RecordSteps {
             return Ok(false);
         };
         let mut chunks = chunks(&records);
-        let batch = match chunks.next().transpose() {
-            Ok(Some(Chunk::Batch(batch))) => batch,
-            Ok(Some(Chunk::Legacy(_))) => return Err(RecordsRejection::legacy_format()),
-            Ok(Some(Chunk::Partial(_))) => {
-                return Err(RecordsRejection::unreadable(&RecordError::Malformed));
-            }
-            Ok(None) => return Ok(false),
-            Err(error) => return Err(RecordsRejection::unreadable(&error)),
+        let Some(chunk) = chunks.next() else {
+            return Ok(false);
         };
-        if chunks.next().is_some() {
-            // Brokers have required this since this batch format was introduced.
-            let message = "a produce request must have exactly one batch per partition";
-            return Err(RecordsRejection::new(ResponseError::InvalidRecord, message));
-        }
-        self.check(topic, acks, &batch)?;
         let location = BatchLocation::new(topic, partition.int("Index"), true);
-        let changed = apply(&self.publish, &batch, &location, budget)?;
+        let batch = whole_batch(chunk)
+            .inspect_err(|reason| reason.report(None, &location, &mut budget.report))?;
+        let checked = match chunks.next() {
+            // Brokers have required this since this batch format was introduced.
+            Some(_) => Err(RecordsRejection::new(
+                ResponseError::InvalidRecord,
+                "a produce request must have exactly one batch per partition",
+            )),
+            None => self.check(&topic.client, acks, &batch),
+        };
+        let changed = checked
+            .and_then(|()| apply(&self.publish, &batch, &location, budget))
+            .inspect_err(|reason| reason.report(Some(&batch), &location, &mut budget.report))?;
+        budget.report.forward_batch(declared_records(&batch));
         let is_changed = changed.is_some();
         if let Some(changed) = changed {
             partition.set("Records", Value::Bytes(changed));
@@ -201,21 +261,22 @@ impl RecordSteps {
             is_idempotent: batch.is_idempotent(),
             is_transactional: batch.is_transactional(),
         };
-        let mut checks = self.producing.iter();
-        checks
-            .try_for_each(|step| step.check(&batch))
-            .map_err(|reason| RecordsRejection::new(ResponseError::PolicyViolation, reason))
+        self.producing.iter().try_for_each(|step| {
+            step.check(&batch).map_err(|reason| {
+                RecordsRejection::new(ResponseError::PolicyViolation, reason)
+                    .because(Cause::Check(step.name().to_owned()))
+            })
+        })
     }
 
-    /// Applies the steps to one `Partitions` element of a fetch response. `topic` is the
-    /// client-side name. Returns true if the partition changed.
+    /// Applies the steps to one `Partitions` element of a fetch response. Returns true if the partition changed.
     ///
     /// If a record is rejected, the client first gets the preceding batches, and the error on its
     /// next fetch. Batches beyond the budget are omitted, as brokers do beyond the fetch size
     /// limit.
     pub(crate) fn fetch(
         &self,
-        topic: &Text,
+        topic: &TopicNames,
         partition: &mut Struct,
         budget: &mut DecompressionBudget,
     ) -> bool {
@@ -227,33 +288,49 @@ impl RecordSteps {
         }
         let location = BatchLocation::new(topic, partition.int("PartitionIndex"), false);
         let mut rewritten = Collected::default();
-        let mut rejection = None;
-        for chunk in chunks(&records) {
+        // A partial batch is useless to clients, but could leak unfiltered records.
+        for chunk in chunks(&records).take_while(|chunk| !matches!(chunk, Ok(Chunk::Partial(_)))) {
             let had_budget = budget.fits_any_batch();
-            let result = match chunk {
-                Ok(Chunk::Batch(batch)) => apply(&self.subscribe, &batch, &location, budget)
-                    .map(|changed| rewritten.add(batch.bytes(), changed)),
-                Ok(Chunk::Legacy(_)) => Err(RecordsRejection::legacy_format()),
-                // A partial batch is useless to clients, but could leak unfiltered records.
-                Ok(Chunk::Partial(_)) => break,
-                Err(error) => Err(RecordsRejection::unreadable(&error)),
+            let (batch, reason) = match whole_batch(chunk) {
+                Ok(batch) => match apply(&self.subscribe, &batch, &location, budget) {
+                    Ok(changed) => {
+                        budget.report.forward_batch(declared_records(&batch));
+                        rewritten.add(batch.bytes(), changed);
+                        continue;
+                    }
+                    Err(reason) => (Some(batch), reason),
+                },
+                Err(reason) => (None, reason),
             };
-            match result {
-                Ok(()) => {}
-                // It may fit when the client fetches it alone.
-                Err(reason) if !had_budget && reason.error == ResponseError::MessageTooLarge => {
-                    break;
-                }
-                Err(reason) => {
-                    rejection = Some(reason);
-                    break;
-                }
+            let may_fit_alone = !had_budget && reason.error == ResponseError::MessageTooLarge;
+            if may_fit_alone || !rewritten.batches.is_empty() {
+                budget.report.omit_batch();
+            } else {
+                reason.report(batch.as_ref(), &location, &mut budget.report);
+                partition.set("ErrorCode", Value::Int(reason.error.code().into()));
             }
-        }
-        if let Some(rejection) = rejection.filter(|_| rewritten.batches.is_empty()) {
-            partition.set("ErrorCode", Value::Int(rejection.error.code().into()));
+            break;
         }
         rewritten.put(&records, partition)
+    }
+}
+
+fn whole_batch(chunk: Result<Chunk, RecordError>) -> Result<Batch, RecordsRejection> {
+    match chunk {
+        Ok(Chunk::Batch(batch)) => Ok(batch),
+        Ok(Chunk::Legacy(_)) => Err(RecordsRejection::legacy_format()),
+        Ok(Chunk::Partial(_)) => Err(RecordsRejection::unreadable(&RecordError::Malformed)),
+        Err(error) => Err(RecordsRejection::unreadable(&error)),
+    }
+}
+
+/// Returns the number of application records by a batch's header. A client can declare any, so the size is a limit.
+fn declared_records(batch: &Batch) -> u64 {
+    match batch.is_control() {
+        true => 0,
+        false => u64::try_from(batch.count())
+            .unwrap_or(0)
+            .min(batch.bytes().len() as u64),
     }
 }
 
@@ -297,16 +374,14 @@ fn apply(
         return Ok(None);
     }
     let unreadable = |error| RecordsRejection::unreadable(&error);
+    let unwritable = |error| unreadable(error).because(Cause::Invalid);
     let mut records = budget.open(batch).map_err(unreadable)?;
     let mut record = Record::default();
     let mut policy_record = KafkaRecord {
         topic: Arc::clone(&location.topic),
         partition: location.partition,
-        offset: None,
-        timestamp_ms: 0,
-        key: None,
-        value: None.into(),
-        headers: Vec::new(),
+        broker_topic: Arc::clone(&location.broker_topic),
+        ..KafkaRecord::default()
     };
     let mut rewriter: Option<BatchRewriter> = None;
     let mut is_undecided = false;
@@ -314,7 +389,10 @@ fn apply(
         policy_record.offset = (!location.is_produced).then(|| batch.offset(&record));
         policy_record.timestamp_ms = batch.timestamp_ms(&record);
         move_to_policy_record(&mut record, &mut policy_record);
-        let verdict = verdict(steps, &mut policy_record);
+        let verdict = budget.report.judge(steps, &mut policy_record);
+        budget
+            .charge(mem::take(&mut policy_record.decoded).cost())
+            .map_err(unreadable)?;
         let reject = |message: String| RecordsRejection {
             record: Some(record.offset_delta),
             ..RecordsRejection::new(ResponseError::InvalidRecord, message)
@@ -342,7 +420,7 @@ fn apply(
             rewriter.get_or_insert_with(|| BatchRewriter::before_last(&records, BATCH_BYTES_MAX));
         if is_kept {
             move_from_policy_record(&mut policy_record, &mut record);
-            rewriter.add(&record).map_err(unreadable)?;
+            rewriter.add(&record).map_err(unwritable)?;
         }
     }
     if is_undecided {
@@ -350,20 +428,7 @@ fn apply(
         return Err(RecordsRejection::undecided(location.is_produced));
     }
     let rewritten = rewriter.map(|rewriter| rewriter.finish(batch));
-    rewritten.transpose().map_err(unreadable)
-}
-
-/// Applies the steps to a record in order; the first that stops it decides.
-fn verdict(steps: &[Arc<dyn KafkaRecords>], record: &mut KafkaRecord) -> KafkaVerdict {
-    let mut all = KafkaVerdict::Keep;
-    for step in steps {
-        match step.apply(record) {
-            KafkaVerdict::Keep => {}
-            KafkaVerdict::Change => all = KafkaVerdict::Change,
-            stopped => return stopped,
-        }
-    }
-    all
+    rewritten.transpose().map_err(unwritable)
 }
 
 /// Moves a record's content into the policies' representation.

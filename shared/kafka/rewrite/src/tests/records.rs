@@ -18,7 +18,8 @@ use tidegate_kafka_codec::{
     typed::ResponseError,
 };
 use tidegate_policy::{
-    KafkaBatch, KafkaHeader, KafkaProducing, KafkaRecord, KafkaRecords, KafkaVerdict,
+    KafkaBatch, KafkaHeader, KafkaProducing, KafkaRecord, KafkaRecords, KafkaUnreadableCause,
+    KafkaVerdict,
 };
 
 use super::{
@@ -26,11 +27,13 @@ use super::{
     script::message,
 };
 use crate::{
-    ClientPolicy, RequestAction, ResponseAction, Rewriter,
-    records::{DecompressionBudget, RecordSteps, RecordsRejection},
+    ClientPolicy, RecordAction, RecordOutcome, RecordReport, RequestAction, ResponseAction,
+    Rewriter,
+    records::{DecompressionBudget, RecordSteps, RecordsRejection, TopicNames},
+    rewriter::PREPARATIONS_MAX,
 };
 
-/// Acts on a record's value: `keep`, `drop`, `refuse` or `mark`.
+/// Acts on a record's value: `keep`, `drop`, `refuse`, `mark`, `odd` or `wait`.
 #[derive(Debug)]
 struct ScriptedStep;
 
@@ -40,6 +43,11 @@ impl KafkaRecords for ScriptedStep {
         match record.value.bytes().map(|bytes| &bytes[..]) {
             Some(b"drop") => KafkaVerdict::Drop,
             Some(b"refuse") => KafkaVerdict::Reject("as it says".to_owned()),
+            Some(b"wait") => KafkaVerdict::Undecided,
+            Some(b"odd") => {
+                record.mark_unreadable("scripted", KafkaUnreadableCause::NotJson, "not JSON");
+                KafkaVerdict::Keep
+            }
             Some(b"mark") => {
                 record.headers.push(KafkaHeader {
                     name: Bytes::from_static(b"at"),
@@ -122,8 +130,11 @@ fn budget() -> DecompressionBudget {
     DecompressionBudget::for_message(1000)
 }
 
-fn topic() -> Text {
-    Text::from_static_str("orders")
+fn topic() -> TopicNames {
+    TopicNames {
+        client: Text::from_static_str("orders"),
+        broker: Text::from_static_str("real-orders"),
+    }
 }
 
 /// Offsets and values of what a client gets, and the error beside it.
@@ -290,7 +301,7 @@ fn with_record(mut body: Struct, direction: Direction, key: ApiKey, lists: [&str
 }
 
 #[test]
-fn undecided_messages_are_retried_once() {
+fn undecided_messages_are_retried_and_their_records_count_once() {
     let step = Arc::new(UndecidedUntilReady::default());
     let client = ClientPolicy {
         publish: vec![Arc::clone(&step) as _],
@@ -315,14 +326,18 @@ fn undecided_messages_are_retried_once() {
         ["TopicData", "PartitionData"],
     );
     for _ in 0..2 {
-        let waits = send(&mut rewriter, key, 12, &asks);
-        assert!(matches!(waits, RequestAction::Undecided(_)), "{waits:?}");
+        for _ in 0..PREPARATIONS_MAX {
+            let waits = send(&mut rewriter, key, 12, &asks);
+            assert!(matches!(waits, RequestAction::Undecided(_)), "{waits:?}");
+            assert!(rewriter.take_report().is_none());
+        }
         let RequestAction::Respond(local_response) = send(&mut rewriter, key, 12, &asks) else {
             panic!("records reach the broker without a policy decision");
         };
         let lists = ["Responses", "PartitionResponses"];
         let again = i64::from(ResponseError::NotEnoughReplicas.code());
         assert_eq!(error(&local_response.content(), key, lists), again);
+        assert_eq!(rewriter.take_report().unwrap().total(), 0);
     }
 
     let key = ApiKey::FETCH;
@@ -339,13 +354,81 @@ fn undecided_messages_are_retried_once() {
         let RequestAction::Forward { mut pending, .. } = send(&mut rewriter, key, 12, &asks) else {
             panic!("nothing is fetched");
         };
-        let waits = rewriter
-            .response(&mut pending, broker_response.clone())
-            .unwrap();
-        assert!(matches!(waits, ResponseAction::Undecided(_)), "{waits:?}");
+        for _ in 0..PREPARATIONS_MAX {
+            let waits = rewriter
+                .response(&mut pending, broker_response.clone())
+                .unwrap();
+            assert!(matches!(waits, ResponseAction::Undecided(_)), "{waits:?}");
+            assert!(rewriter.take_report().is_none());
+        }
         step.0.store(learns, Ordering::Relaxed);
         let client_response =
             rewrite_response(&mut rewriter, &mut pending, broker_response.clone());
         assert_eq!(error(&client_response, key, lists), expected);
+        assert_eq!(rewriter.take_report().unwrap().total(), u64::from(learns));
     }
+}
+
+/// Returns the records that have passed, and were changed, filtered, rejected and unreadable.
+fn counts(report: &RecordReport) -> [u64; 5] {
+    RecordOutcome::ALL.map(|outcome| report.count(outcome))
+}
+
+#[test]
+fn fetched_records_count_when_the_client_gets_them_or_their_error() {
+    use RecordAction::{Forwarded, Rejected, Undecided, Withheld};
+    let of = |values| batch(10, values, false);
+    let mut damaged = of(&["a", "b"][..]).to_vec();
+    damaged[70] ^= 1;
+    for (records, expected, incidents) in [
+        (
+            vec![of(&["a", "mark", "drop", "drop", "odd"])],
+            [1, 1, 2, 0, 1],
+            vec![(Withheld, 12), (Forwarded, 14)],
+        ),
+        (
+            vec![of(&["drop", "refuse", "a"])],
+            [0, 0, 0, 3, 0],
+            vec![(Rejected, 11)],
+        ),
+        (
+            vec![of(&["a"]), of(&["drop", "refuse"])],
+            [1, 0, 0, 0, 0],
+            vec![],
+        ),
+        (vec![of(&["drop", "wait"])], [0; 5], vec![(Undecided, 11)]),
+        (vec![damaged.into()], [0, 0, 0, 0, 2], vec![(Rejected, 10)]),
+        (vec![batch(0, &["a"], true)], [0; 5], vec![]),
+    ] {
+        let (mut partition, mut budget) = (
+            partition(Direction::Response, ApiKey::FETCH, &records),
+            budget(),
+        );
+        steps().fetch(&topic(), &mut partition, &mut budget);
+        let found = budget.report.incidents().iter();
+        let found = Vec::from_iter(found.map(|one| (one.action, one.offset.unwrap())));
+        assert_eq!((counts(&budget.report), found), (expected, incidents));
+        assert!(!format!("{:?}", budget.report).contains("as it says"));
+    }
+}
+
+#[test]
+fn produced_records_share_the_outcome_of_their_batch_and_request() {
+    let mut budget = budget();
+    for (acks, values, expected) in [
+        (-1, ["a", "mark", "odd"], [1, 1, 0, 0, 1]),
+        (-1, ["mark", "drop", "a"], [1, 1, 0, 3, 1]),
+        (1, ["a", "a", "a"], [1, 1, 0, 6, 1]),
+        (-1, ["a", "wait", "a"], [1, 1, 0, 6, 1]),
+    ] {
+        let mut partition = partition(
+            Direction::Request,
+            ApiKey::PRODUCE,
+            &[batch(0, &values, false)],
+        );
+        let _ = steps().produce(&topic(), acks, &mut partition, &mut budget);
+        assert_eq!(counts(&budget.report), expected, "{values:?}");
+    }
+    budget.report.reject_all();
+    assert_eq!(counts(&budget.report), [0, 0, 0, 11, 1]);
 }

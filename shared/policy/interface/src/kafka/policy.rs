@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::connection::KafkaConnection;
+use super::named::Named;
 use super::names::KafkaNames;
 use super::producing::KafkaProducing;
 use super::rate::KafkaRate;
@@ -66,6 +67,18 @@ pub enum KafkaStep {
     Reject(String),
 }
 
+impl KafkaStep {
+    fn named(self, name: &Arc<str>) -> Self {
+        match self {
+            Self::Records(step) => Self::Records(Arc::new(Named::new(name, step.name(), &step))),
+            Self::Producing(step) => {
+                Self::Producing(Arc::new(Named::new(name, step.name(), &step)))
+            }
+            other => other,
+        }
+    }
+}
+
 impl Chain {
     /// Binds the steps to a connection, in order, omitting those whose condition is false.
     ///
@@ -80,7 +93,7 @@ impl Chain {
                 found: connection.api.masked(error.found),
                 ..error
             })?;
-            bound.extend(steps);
+            bound.extend(steps.into_iter().map(|one| one.named(&step.name)));
         }
         Ok(bound)
     }

@@ -23,6 +23,11 @@ pub struct KafkaBatch<'a> {
 
 /// A check on how a client produces.
 pub trait KafkaProducing: fmt::Debug + Send + Sync {
+    /// Returns the name of its step, for logs. Binding a chain sets it.
+    fn name(&self) -> &str {
+        ""
+    }
+
     /// Checks whether a batch may be produced.
     ///
     /// # Errors
