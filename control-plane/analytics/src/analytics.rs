@@ -185,7 +185,14 @@ impl Analytics {
     }
 
     /// Stores a batch, or keeps it for the node that it was first sent to.
-    pub(crate) async fn accept(&self, batch: EdgeBatch) -> Result<(), StoreError> {
+    pub(crate) async fn accept(&self, mut batch: EdgeBatch) -> Result<(), StoreError> {
+        // An older node would leave out its part, and sums would be too low without saying so.
+        if let Some(batch) = &mut batch.batch
+            && !self.node.has_kafka_outcomes_level()
+        {
+            crate::rows::remove_kafka_counts(batch);
+        }
+
         let first_node = batch.batch.as_ref().map_or(0, |batch| batch.first_node);
         let result = match &self.handoff {
             Some(handoff) if ![0, self.node.node_id].contains(&first_node) => {

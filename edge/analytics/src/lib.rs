@@ -4,6 +4,7 @@
 mod batch;
 mod buffer;
 mod excess;
+mod kafka;
 mod metrics;
 mod outbox;
 mod records;
@@ -13,6 +14,7 @@ pub mod testing;
 mod tests;
 
 pub use self::{
+    kafka::kafka_requests,
     metrics::AnalyticsMetrics,
     outbox::{Outbox, OutboxSettings},
     rollups::measures_of,

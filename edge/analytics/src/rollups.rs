@@ -6,7 +6,10 @@ use tidegate_proto::analytics::v1::{Measures, Rollup};
 use tidegate_shares::{Owner, Tally};
 use tidegate_wire::analytics::{DIMENSION_BYTES_MAX, measures};
 
-use crate::records::{Sanitiser, truncated};
+use crate::{
+    kafka::kafka_counts,
+    records::{Sanitiser, truncated},
+};
 
 /// Maximum number of rollups per flush. Those beyond an API's share are [folded](Dimensions::folded).
 pub(crate) const ROLLUPS_MAX: usize = 8192;
@@ -76,6 +79,7 @@ pub fn measures_of(rollup: &ThreadRollup) -> Measures {
         first_token_count: requests.llm.first_token_count,
         first_token_us: requests.llm.first_token_us,
         unmetered_calls: requests.llm.unmetered_calls,
+        kafka: requests.kafka.as_deref().map(kafka_counts),
         latency_bins,
         latency_bin_counts,
     }

@@ -16,13 +16,19 @@ use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric as _, NoLabelSet},
     metrics::{MetricType, gauge::ConstGauge},
 };
-use tidegate_edge_core::metrics::{PerApi, PerApiCounters};
+use tidegate_edge_core::{
+    metrics::{PerApi, PerApiCounters},
+    outcome::Outcome,
+};
 use tidegate_kafka_codec::ApiKey;
+use tidegate_kafka_rewrite::RecordOutcome;
 use tidegate_telemetry::names;
 
 use crate::{
     applications::{Applications, SessionGuard},
     close_reason::CloseReason,
+    incident_log::IncidentLog,
+    request_outcome::DataRequest,
     sessions::KafkaSession,
     usage::{TopicUsage, Usage},
 };
@@ -78,6 +84,10 @@ pub(crate) struct KafkaCells {
     throttled_ms: AtomicU64,
     lookup_us: AtomicU64,
     pub(crate) usage: Usage,
+    outcomes: [[AtomicU64; Outcome::ALL.len()]; DataRequest::ALL.len()],
+    /// Those of `publish` steps, and those of `subscribe` steps.
+    records: [[AtomicU64; RecordOutcome::ALL.len()]; 2],
+    pub(crate) incidents: IncidentLog,
 }
 
 /// The counters of one kind of request.
@@ -100,6 +110,9 @@ impl Default for KafkaCells {
             throttled_ms: AtomicU64::default(),
             lookup_us: AtomicU64::default(),
             usage: Usage::default(),
+            outcomes: Default::default(),
+            records: Default::default(),
+            incidents: IncidentLog::default(),
         }
     }
 }
@@ -136,6 +149,21 @@ impl KafkaCells {
             .cluster_us
             .fetch_add(micros(elapsed), Ordering::Relaxed);
         self.to_clients.fetch_add(bytes as u64, Ordering::Relaxed);
+    }
+
+    pub(crate) fn record_outcome(&self, request: DataRequest, outcome: Outcome) {
+        self.outcomes[request as usize][outcome as usize].fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub(crate) fn add_records(
+        &self,
+        request: DataRequest,
+        counts: [u64; RecordOutcome::ALL.len()],
+    ) {
+        let cells = &self.records[usize::from(request != DataRequest::Produce)];
+        for (cell, count) in cells.iter().zip(counts).filter(|(_, count)| *count > 0) {
+            cell.fetch_add(count, Ordering::Relaxed);
+        }
     }
 
     pub(crate) fn throttled(&self, milliseconds: u32) {
@@ -296,6 +324,42 @@ fn encode_requests(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(
     )
 }
 
+fn encode_outcomes(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), Error> {
+    let (mut requests, mut records) = (Vec::new(), Vec::new());
+    for (id, cells) in apis {
+        let sample = |kind, outcome, cell| {
+            (
+                vec![("api", id.as_str()), kind, ("outcome", outcome)],
+                load(cell),
+            )
+        };
+        for (request, counts) in DataRequest::ALL.iter().zip(&cells.outcomes) {
+            for (outcome, cell) in Outcome::ALL.iter().zip(counts) {
+                requests.push(sample(("request", request.name()), outcome.as_str(), cell));
+            }
+        }
+        for (request, counts) in DataRequest::ALL.iter().zip(&cells.records) {
+            for (outcome, cell) in RecordOutcome::ALL.iter().zip(counts) {
+                records.push(sample(("phase", request.phase()), outcome.as_str(), cell));
+            }
+        }
+    }
+    let help = "Produce and fetch requests that have ended, by API, kind and outcome";
+    counters(
+        encoder,
+        names::EDGE_KAFKA_REQUEST_OUTCOMES,
+        help,
+        requests.into_iter(),
+    )?;
+    let help = "Kafka records that steps have seen, by API, phase and outcome";
+    counters(
+        encoder,
+        names::EDGE_KAFKA_RECORDS,
+        help,
+        records.into_iter(),
+    )
+}
+
 fn encode_bytes(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), Error> {
     let help = "Bytes passed between Kafka clients and clusters, by API and receiver";
     let bytes = apis.iter().flat_map(|(id, cells)| {
@@ -394,6 +458,7 @@ impl Collector for KafkaMetrics {
         let apis = self.0.apis.all();
         encode_connections(&mut encoder, &apis)?;
         encode_requests(&mut encoder, &apis)?;
+        encode_outcomes(&mut encoder, &apis)?;
         encode_bytes(&mut encoder, &apis)?;
         encode_applications(&mut encoder, &self.0.applications)?;
         encode_usage(&mut encoder, &apis)?;

@@ -224,6 +224,12 @@ pub const EDGE_KAFKA_REQUESTS: &str = "tidegate_edge_kafka_requests";
 /// Kafka requests that were denied entirely, so the edge responded itself, by API and kind.
 /// Series: counter by `api`, `request`.
 pub const EDGE_KAFKA_DENIED: &str = "tidegate_edge_kafka_denied";
+/// Produce and fetch requests that have ended, by API, kind and outcome.
+/// Series: counter by `api`, `request`, `outcome`.
+pub const EDGE_KAFKA_REQUEST_OUTCOMES: &str = "tidegate_edge_kafka_request_outcomes";
+/// Kafka records that steps have seen, by API, phase and outcome.
+/// Series: counter by `api`, `phase`, `outcome`.
+pub const EDGE_KAFKA_RECORDS: &str = "tidegate_edge_kafka_records";
 /// Response time of Kafka clusters in seconds, including long polls, by API and kind of request.
 /// Series: counter by `api`, `request`.
 pub const EDGE_KAFKA_CLUSTER_SECONDS: &str = "tidegate_edge_kafka_cluster_seconds";

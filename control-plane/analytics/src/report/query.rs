@@ -9,7 +9,7 @@ use tidegate_proto::{
     },
     analytics::v1::{Cell, Dimension, Filter, Losses, Measures, RollupQuery, Table},
 };
-use tidegate_wire::analytics::measures;
+use tidegate_wire::analytics::{kafka::KafkaRequest, measures};
 
 use super::reader::Reader;
 use crate::{InvalidQuery, StoreError, range::Range, schema};
@@ -166,7 +166,8 @@ impl ReportQuery {
                 Order::Tokens => it.input_tokens.saturating_add(it.output_tokens),
                 Order::Cost => it.cost_nanos,
             };
-            Reverse((value, it.requests))
+            let [produce, fetch] = KafkaRequest::ALL.map(|kind| kind.of(it.kafka).requests);
+            Reverse((value, it.requests, produce.saturating_add(fetch)))
         });
         groups
     }
@@ -263,6 +264,7 @@ fn statistics(total: &Measures) -> Statistics {
         connections_ended: total.connection_count,
         mean_connection_ms: mean(total.connection_ms, total.connection_count),
         llm_usage: measures::has_llm_usage(total).then(|| llm_usage(total)),
+        kafka: total.kafka,
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::{
     collections::{BTreeSet, HashMap},
+    ops::Range,
     path::Path,
     time::Instant,
 };
@@ -16,7 +17,7 @@ use super::{
     format::Format,
     histogram,
     rollup_files::{self, RollupFile},
-    rollup_tables::RollupTable,
+    rollup_tables::{Columns, RollupTable},
     sql::{self, Clause},
 };
 use crate::{
@@ -61,7 +62,7 @@ pub(super) fn aggregate(
         if !parts.is_empty() {
             connection::read(&file.path(folder), deadline, |connection| {
                 let table = RollupTable::for_query(query, file);
-                for table in [table, table.with_llm_usage(true)] {
+                for table in Columns::ALL.map(|columns| table.with(columns)) {
                     if table.is_lazy() && !connection.table_exists(None, table.name().as_str())? {
                         continue;
                     }
@@ -134,7 +135,7 @@ impl<'a> Sums<'a> {
             "SELECT time_ms, {group}, {}, {} FROM {}
              WHERE period_ms = ? AND time_ms IN (SELECT value FROM json_each(?)) AND {}",
             sums.join(", "),
-            if self.query.with_histograms {
+            if self.query.with_histograms && table.columns != Columns::Kafka {
                 "histogram"
             } else {
                 "NULL"
@@ -153,12 +154,13 @@ impl<'a> Sums<'a> {
         while let Some(row) = rows.next()?
             && self.cells.len() <= CELLS_MAX
         {
-            self.add(row, sums.len())?;
+            self.add(row, table.positions(format))?;
         }
         Ok(())
     }
 
-    fn add(&mut self, row: &Row<'_>, sum_count: usize) -> rusqlite::Result<()> {
+    fn add(&mut self, row: &Row<'_>, positions: Range<usize>) -> rusqlite::Result<()> {
+        let sum_count = positions.len();
         let number = |index| row.get::<_, i64>(index).map(i64::unsigned_abs);
         let time_ms = number(0)?;
         let offset_ms = time_ms.checked_rem(self.query.interval_ms);
@@ -169,7 +171,7 @@ impl<'a> Sums<'a> {
         let bucket_ms = offset_ms.map_or(0, |offset| time_ms - offset);
         let total = self.cells.entry((bucket_ms, group)).or_default();
         let mut sums = [0; SUM_NAMES.len()];
-        for (index, sum) in sums.iter_mut().take(sum_count).enumerate() {
+        for (index, sum) in sums[positions].iter_mut().enumerate() {
             *sum = number(2 + index)?;
         }
         measures::add_sums(total, sums);

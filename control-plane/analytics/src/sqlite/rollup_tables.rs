@@ -5,9 +5,14 @@
 //!
 //! Rows with the usage of LLM calls have more columns, and go to `NAME_llm` instead of `NAME`, so that other traffic
 //! does not pay for these columns. A query reads both.
+//!
+//! The counts of Kafka requests and records go to `NAME_kafka`. The rest of their row stays in `NAME`, where releases that
+//! do not know that table find it.
 
-use tidegate_proto::analytics::v1::{Dimension, RollupQuery, Table};
-use tidegate_wire::analytics::measures::SUM_NAMES;
+use std::ops::Range;
+
+use tidegate_proto::analytics::v1::{Dimension, Measures, RollupQuery, Table};
+use tidegate_wire::analytics::measures::{self, KAFKA_SUMS, LLM_SUMS, SUM_NAMES};
 
 use super::{format::Format, rollup_files::RollupFile};
 use crate::schema::{self, TABLES};
@@ -19,7 +24,30 @@ const WITH_TOTAL: [Table; 4] = [Table::Api, Table::Edge, Table::Consumer, Table:
 pub(super) struct RollupTable {
     pub table: Table,
     pub has_status: bool,
-    pub has_llm_usage: bool,
+    pub columns: Columns,
+}
+
+/// The sums that a table has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Columns {
+    Plain,
+    Llm,
+    Kafka,
+}
+
+impl Columns {
+    pub(super) const ALL: [Self; 3] = [Self::Plain, Self::Llm, Self::Kafka];
+
+    /// Returns those of the tables that a row is added to.
+    pub(super) fn of(row: &Measures, format: Format) -> impl Iterator<Item = Self> {
+        let has_llm_usage = format == Format::V2 && measures::has_llm_usage(row);
+        let first = if has_llm_usage {
+            Self::Llm
+        } else {
+            Self::Plain
+        };
+        [first].into_iter().chain(row.kafka.map(|_| Self::Kafka))
+    }
 }
 
 impl RollupTable {
@@ -34,7 +62,7 @@ impl RollupTable {
         let both = [false, true].map(|has_status| Self {
             table,
             has_status,
-            has_llm_usage: false,
+            columns: Columns::Plain,
         });
         both.into_iter()
             .filter(move |one| one.has_status || has_total)
@@ -49,34 +77,40 @@ impl RollupTable {
         Self {
             table,
             has_status,
-            has_llm_usage: false,
+            columns: Columns::Plain,
         }
     }
 
-    pub(super) fn with_llm_usage(self, has_llm_usage: bool) -> Self {
-        Self {
-            has_llm_usage,
-            ..self
-        }
+    pub(super) fn with(self, columns: Columns) -> Self {
+        Self { columns, ..self }
     }
 
     /// Returns whether a file gets this table only with its first row.
     pub(super) fn is_lazy(self) -> bool {
-        self.has_llm_usage || !TABLES.contains(&self.table)
+        self.columns != Columns::Plain || !TABLES.contains(&self.table)
     }
 
     pub(super) fn sums(self, format: Format) -> &'static [&'static str] {
-        if self.has_llm_usage {
-            &SUM_NAMES
-        } else {
-            format.sums()
+        &SUM_NAMES[self.positions(format)]
+    }
+
+    /// Returns where its sums are in [`SUM_NAMES`].
+    pub(super) fn positions(self, format: Format) -> Range<usize> {
+        match self.columns {
+            Columns::Plain => 0..format.sums().len(),
+            Columns::Llm => 0..LLM_SUMS.end,
+            Columns::Kafka => KAFKA_SUMS,
         }
     }
 
     pub(super) fn name(self) -> String {
         let suffix = if self.has_status { "" } else { "_total" };
-        let llm = if self.has_llm_usage { "_llm" } else { "" };
-        format!("{}{suffix}{llm}", schema::name(self.table))
+        let columns = match self.columns {
+            Columns::Plain => "",
+            Columns::Llm => "_llm",
+            Columns::Kafka => "_kafka",
+        };
+        format!("{}{suffix}{columns}", schema::name(self.table))
     }
 
     /// Time is before the dimensions, so that the rows that are being written share their pages.

@@ -7,8 +7,12 @@ use tidegate_proto::analytics::v1::Measures;
 use tidegate_wire::analytics::measures;
 
 use super::{
-    batches, connection, format::Format, histogram, rollup_files::RollupFile,
-    rollup_tables::RollupTable, sql,
+    batches, connection,
+    format::Format,
+    histogram,
+    rollup_files::RollupFile,
+    rollup_tables::{Columns, RollupTable},
+    sql,
 };
 use crate::{
     rows::Rows,
@@ -89,11 +93,11 @@ pub(super) fn write(
         let rows = batch.rollups.iter();
         for (row, added) in rows.filter(|(row, _)| day.contains(&row.time_ms)) {
             let resolution_ms = schema::resolution_ms(row.table);
-            let has_llm_usage = format == Format::V2 && measures::has_llm_usage(added);
-            for table in RollupTable::of(row.table, file) {
-                let sums = tables
-                    .entry(table.with_llm_usage(has_llm_usage))
-                    .or_default();
+            let targets = Columns::of(added, format).flat_map(|columns| {
+                RollupTable::of(row.table, file).map(move |table| table.with(columns))
+            });
+            for table in targets {
+                let sums = tables.entry(table).or_default();
                 let status = table.has_status.then_some(row.status);
                 for period_ms in file.periods_ms().filter(|period| *period >= resolution_ms) {
                     let times = [period_ms, row.time_ms - row.time_ms % period_ms];
@@ -126,9 +130,8 @@ pub(super) fn write(
             values.extend(status.iter().map(|value| value as &dyn ToSql));
             values.extend(region.iter().map(|value| value as &dyn ToSql));
             values.extend(
-                numbers
+                numbers[table.positions(format)]
                     .iter()
-                    .take(table.sums(format).len())
                     .map(|value| value as &dyn ToSql),
             );
             values.push(&blob);

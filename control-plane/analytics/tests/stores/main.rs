@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a failure ends the test")]
 
+mod kafka;
 mod models_and_tools;
 mod opensearch;
 mod sqlite;

@@ -14,7 +14,7 @@ use tidegate_proto::{
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{
-    models_and_tools,
+    kafka, models_and_tools,
     traffic::{self, DAY_MS, HOUR_MS, MINUTE_MS, ODD_TEXT, all_logs},
 };
 
@@ -44,6 +44,7 @@ pub(crate) async fn run(store: Arc<dyn Store>, refresh: impl Fn()) {
     gaps_are_not_zeros(&store, now - now % HOUR_MS - HOUR_MS).await;
     filters_match_exactly(&*store, &requests).await;
     pages_have_each_record_once(&*store, &requests).await;
+    kafka::run(&store, &refresh).await;
     models_and_tools::run(&store, refresh).await;
     let future = store.write(health_batch(now + DAY_MS)).await;
     assert!(

@@ -6,6 +6,7 @@
 mod budget;
 mod collector;
 mod dimensions;
+mod kafka_usage;
 mod llm_usage;
 mod record;
 mod recorder;
@@ -14,6 +15,7 @@ mod series;
 pub use self::{
     collector::{Collector, CollectorSettings, Drained, Rollup},
     dimensions::{Dimensions, OTHER},
+    kafka_usage::{KafkaOutcomes, KafkaUsage},
     llm_usage::LlmUsage,
     record::{Record, RecordKind},
     recorder::{Counted, Recorder},

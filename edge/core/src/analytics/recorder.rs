@@ -129,6 +129,18 @@ impl Recorder {
             .add_outcome(Outcome::Failed);
     }
 
+    /// Returns the meter with the dimensions of `meter` and an error key.
+    #[must_use]
+    pub fn error_meter(&self, meter: &Meter, error_key: &str) -> Meter {
+        self.meter(
+            &Dimensions {
+                error_key,
+                ..meter.key().dimensions
+            },
+            now_ms(),
+        )
+    }
+
     /// Decides whether such an error gets a record.
     #[must_use]
     pub fn samples_error(&self, api: &str) -> bool {

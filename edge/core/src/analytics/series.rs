@@ -13,7 +13,7 @@ use indexmap::Equivalent;
 use parking_lot::Mutex;
 
 use super::Dimensions;
-use super::LlmUsage;
+use super::{KafkaUsage, LlmUsage};
 use crate::outcome::Outcome;
 
 /// Identifies a series.
@@ -47,6 +47,8 @@ pub struct Requests {
     pub connection_ms: u64,
     /// What their calls of language models have used.
     pub llm: LlmUsage,
+    /// What has happened on their Kafka connections. It is boxed, so that other series stay small.
+    pub kafka: Option<Box<KafkaUsage>>,
 }
 
 /// What has passed between clients and the edge.
@@ -157,6 +159,11 @@ impl Meter {
     /// Counts what calls of a language model have used.
     pub fn add_llm_usage(&self, usage: &LlmUsage) {
         self.0.requests.lock().llm.add(usage);
+    }
+
+    /// Counts requests or records of a Kafka connection.
+    pub fn add_kafka_usage(&self, add: impl FnOnce(&mut KafkaUsage)) {
+        add(self.0.requests.lock().kafka.get_or_insert_default());
     }
 
     /// Counts the end of a stream or connection.

@@ -3,9 +3,10 @@
 
 use std::collections::HashMap;
 
+use tidegate_edge_analytics::kafka_requests;
 use tidegate_edge_core::analytics::Requests;
 use tidegate_proto::report::v1::OutcomeCounts;
-use tidegate_wire::analytics::outcomes;
+use tidegate_wire::analytics::{kafka, outcomes};
 
 const PERIOD_MS: u64 = 60_000;
 
@@ -59,4 +60,10 @@ pub(super) fn add_outcomes(total: &mut OutcomeCounts, requests: &Requests) {
     total.rejected += requests.rejected;
     total.client_errors += requests.client_errors;
     total.abandoned += requests.abandoned;
+    if let Some(usage) = &requests.kafka {
+        kafka::add(
+            total.kafka.get_or_insert_default(),
+            kafka_requests(&usage.current_requests),
+        );
+    }
 }

@@ -7,7 +7,7 @@ use std::{
     time::Instant,
 };
 
-use tidegate_edge_analytics::measures_of;
+use tidegate_edge_analytics::{kafka_requests, measures_of};
 use tidegate_edge_core::analytics::{Requests, Rollup};
 use tidegate_model::ObjectKind;
 use tidegate_proto::{
@@ -17,7 +17,7 @@ use tidegate_proto::{
 };
 use tidegate_sync::{selection::Rollout, waves::Subject};
 use tidegate_telemetry::masking::masker;
-use tidegate_wire::analytics::measures;
+use tidegate_wire::analytics::{kafka, measures};
 
 use super::recent::{RecentOutcomes, add_outcomes};
 
@@ -238,6 +238,16 @@ impl Counter {
         add_outcomes(counts.outcomes.get_or_insert_default(), &rollup.requests);
         if let Some(part) = apis.get_mut(rollup.dimensions().api) {
             add_outcomes(part.outcomes.get_or_insert_default(), &rollup.requests);
+        }
+        let (causes, key) = (&mut counts.kafka_causes, rollup.dimensions().error_key);
+        if let Some(usage) = &rollup.requests.kafka
+            && !key.is_empty()
+            && (causes.len() < CAUSES_MAX || causes.contains_key(key))
+        {
+            kafka::add(
+                causes.entry(key.to_owned()).or_default(),
+                kafka_requests(&usage.current_requests),
+            );
         }
         let Requests {
             errors,

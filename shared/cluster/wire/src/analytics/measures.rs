@@ -1,11 +1,13 @@
 //! Arithmetic on [`Measures`]. Sums saturate, because their terms come from other processes.
 
+use std::ops::Range;
+
 use tidegate_proto::analytics::v1::Measures;
 
-use super::histogram;
+use super::{histogram, kafka};
 
 /// The names of the plain sums, in the order of [`sums`].
-pub const SUM_NAMES: [&str; 24] = [
+pub const SUM_NAMES: [&str; KAFKA_SUMS.end] = [
     "requests",
     "errors",
     "request_bytes",
@@ -30,10 +32,27 @@ pub const SUM_NAMES: [&str; 24] = [
     "first_token_count",
     "first_token_us",
     "unmetered_calls",
+    "kafka_produce_requests",
+    "kafka_produce_errors",
+    "kafka_produce_rejected",
+    "kafka_produce_client_errors",
+    "kafka_produce_abandoned",
+    "kafka_fetch_requests",
+    "kafka_fetch_errors",
+    "kafka_fetch_rejected",
+    "kafka_fetch_client_errors",
+    "kafka_fetch_abandoned",
+    "kafka_records_passed",
+    "kafka_records_changed",
+    "kafka_records_filtered",
+    "kafka_records_rejected",
+    "kafka_records_unreadable",
 ];
 
 /// The positions in [`SUM_NAMES`] of the sums that only LLM APIs have.
-const LLM_SUMS: std::ops::Range<usize> = 18..24;
+pub const LLM_SUMS: Range<usize> = 18..24;
+/// The positions of the sums that only Kafka APIs have.
+pub const KAFKA_SUMS: Range<usize> = LLM_SUMS.end..LLM_SUMS.end + kafka::SUMS;
 
 /// Returns whether any sum is set that only LLM APIs have.
 #[must_use]
@@ -44,7 +63,8 @@ pub fn has_llm_usage(measures: &Measures) -> bool {
 /// Returns every field but the histogram.
 #[must_use]
 pub fn sums(measures: &Measures) -> [u64; SUM_NAMES.len()] {
-    [
+    let mut all = [0; SUM_NAMES.len()];
+    all[..KAFKA_SUMS.start].copy_from_slice(&[
         measures.requests,
         measures.errors,
         measures.request_bytes,
@@ -69,7 +89,11 @@ pub fn sums(measures: &Measures) -> [u64; SUM_NAMES.len()] {
         measures.first_token_count,
         measures.first_token_us,
         measures.unmetered_calls,
-    ]
+    ]);
+    if let Some(counts) = measures.kafka {
+        all[KAFKA_SUMS].copy_from_slice(&kafka::sums(counts));
+    }
+    all
 }
 
 /// Adds values in the order of [`sums`].
@@ -102,6 +126,9 @@ pub fn add_sums(total: &mut Measures, values: [u64; SUM_NAMES.len()]) {
     ];
     for (field, value) in fields.into_iter().zip(values) {
         *field = field.saturating_add(value);
+    }
+    if values[KAFKA_SUMS].iter().any(|value| *value > 0) {
+        kafka::add_sums(total.kafka.get_or_insert_default(), &values[KAFKA_SUMS]);
     }
 }
 

@@ -3,6 +3,7 @@
 //! [`Measures`]: tidegate_proto::analytics::v1::Measures
 
 pub mod histogram;
+pub mod kafka;
 pub mod measures;
 pub mod outcomes;
 

@@ -2,6 +2,8 @@
 
 use tidegate_proto::report::v1::OutcomeCounts;
 
+use super::kafka;
+
 /// Adds `other` to `total`. Sums saturate, because their terms come from other processes.
 pub fn add(total: &mut OutcomeCounts, other: &OutcomeCounts) {
     for (sum, term) in [
@@ -14,5 +16,8 @@ pub fn add(total: &mut OutcomeCounts, other: &OutcomeCounts) {
         (&mut total.unmatched, other.unmatched),
     ] {
         *sum = sum.saturating_add(term);
+    }
+    if let Some(counts) = other.kafka {
+        kafka::add(total.kafka.get_or_insert_default(), counts);
     }
 }

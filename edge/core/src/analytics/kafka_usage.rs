@@ -1,0 +1,23 @@
+//! The requests and records of Kafka connections.
+
+use crate::outcome::Outcome;
+
+/// Produce and fetch requests, each indexed by [`Outcome`].
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct KafkaOutcomes {
+    /// Produce requests.
+    pub produce: [u64; Outcome::ALL.len()],
+    /// Fetch requests, including those of share groups.
+    pub fetch: [u64; Outcome::ALL.len()],
+}
+
+/// What has happened on Kafka connections.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct KafkaUsage {
+    /// All requests.
+    pub requests: KafkaOutcomes,
+    /// Those under the rules that are deployed now. The others say nothing about a version that is rolled out.
+    pub current_requests: KafkaOutcomes,
+    /// The records that have passed the steps, and were changed, filtered, rejected and unreadable.
+    pub records: [u64; 5],
+}

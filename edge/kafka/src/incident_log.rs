@@ -1,0 +1,108 @@
+//! Logs records that were unreadable or not forwarded, at a limited rate for each API.
+
+use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
+use tidegate_kafka_rewrite::{Incident, RecordAction};
+
+const PERIOD: Duration = Duration::from_secs(60);
+/// Lines of each kind in a period. Kinds have their own limits, so that a busy filter hides no rejection.
+const LINES_MAX: usize = 10;
+/// Brokers allow no longer names, but a client can send them.
+const TOPIC_BYTES_MAX: usize = 249;
+const CAUSE_BYTES_MAX: usize = 1024;
+
+/// The lines that one API has logged within the last period.
+#[derive(Debug, Default)]
+pub(crate) struct IncidentLog(Mutex<Vec<Line>>);
+
+#[derive(Debug)]
+struct Line {
+    time: Instant,
+    kind: (&'static str, RecordAction, bool),
+    step: Option<String>,
+    topic: String,
+}
+
+impl IncidentLog {
+    /// Logs an incident, unless one of its kind, step and topic was logged within the last period.
+    pub(crate) fn write(&self, api: &str, phase: &'static str, incident: &Incident) {
+        if !self.admits(phase, incident, Instant::now()) {
+            return;
+        }
+        macro_rules! log {
+            ($level:ident, $message:literal) => {
+                tracing::$level!(
+                    phase,
+                    tidegate.api.id = api,
+                    step = incident.step.as_deref(),
+                    topic = truncated(&incident.topic, TOPIC_BYTES_MAX),
+                    partition = incident.partition,
+                    offset = incident.offset,
+                    cause = truncated(&incident.cause, CAUSE_BYTES_MAX),
+                    $message
+                )
+            };
+        }
+        match (incident.action, incident.is_unreadable) {
+            (RecordAction::Forwarded, _) => log!(warn, "forwarded an unreadable Kafka record"),
+            (RecordAction::Withheld, true) => log!(warn, "withheld an unreadable Kafka record"),
+            (RecordAction::Withheld, false) => log!(info, "filtered a Kafka record"),
+            (RecordAction::Rejected, true) => log!(warn, "rejected an unreadable Kafka record"),
+            (RecordAction::Rejected, false) => log!(warn, "rejected a Kafka record"),
+            (RecordAction::Undecided, _) => log!(warn, "cannot decide on a Kafka record"),
+        }
+    }
+
+    fn admits(&self, phase: &'static str, incident: &Incident, now: Instant) -> bool {
+        let kind = (phase, incident.action, incident.is_unreadable);
+        let topic = truncated(&incident.topic, TOPIC_BYTES_MAX);
+        let mut lines = self.0.lock();
+        lines.retain(|line| now.duration_since(line.time) < PERIOD);
+        let mut same = lines.iter().filter(|line| line.kind == kind);
+        let is_admitted = same.clone().count() < LINES_MAX
+            && !same.any(|line| line.step == incident.step && line.topic == topic);
+        if is_admitted {
+            lines.push(Line {
+                time: now,
+                kind,
+                step: incident.step.clone(),
+                topic: topic.to_owned(),
+            });
+        }
+        is_admitted
+    }
+}
+
+fn truncated(text: &str, bytes_max: usize) -> &str {
+    &text[..text.floor_char_boundary(bytes_max)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_kind_has_its_own_limit_per_period() {
+        let (log, start) = (IncidentLog::default(), Instant::now());
+        let admits = |action, topic: usize, now| {
+            let incident = Incident {
+                action,
+                is_unreadable: false,
+                step: None,
+                topic: topic.to_string().into(),
+                partition: 0,
+                offset: None,
+                cause: String::new(),
+            };
+            log.admits("subscribe", &incident, now)
+        };
+        let logged = (0..100).filter(|topic| admits(RecordAction::Withheld, *topic, start));
+        assert_eq!(logged.count(), LINES_MAX);
+        let times = [start, start + PERIOD / 2, start + PERIOD];
+        assert_eq!(
+            times.map(|now| admits(RecordAction::Rejected, 0, now)),
+            [true, false, true]
+        );
+    }
+}
