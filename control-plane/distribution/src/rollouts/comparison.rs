@@ -3,8 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use tidegate_model::rollout::Strategy;
-use tidegate_proto::report::v1::{OutcomeCounts, RolloutCounts};
-use tidegate_wire::analytics::outcomes;
+use tidegate_proto::{
+    analytics::v1::KafkaRequestCounts,
+    report::v1::{OutcomeCounts, RolloutCounts},
+};
+use tidegate_wire::analytics::{kafka::KafkaRequest, outcomes};
 
 use super::{RolloutEdge, significance::Share};
 
@@ -18,13 +21,15 @@ const LARGE_INCREASE: f64 = 0.25;
 /// The smallest increase that counts: of failures, and of the classes that one client can cause.
 const FAILURE_INCREASE_MIN: f64 = 0.01;
 const CLIENT_INCREASE_MIN: f64 = 0.1;
-/// The share of failures that is too high when nothing is known of the old version.
+/// The share of failures, or of rejected Kafka requests, that is too high when nothing is known of the old version.
 const FAILURES_MAX_ALONE: f64 = 0.5;
 
 /// The traffic of some edges on the new version, and what it is compared with.
 pub(super) struct Comparison<'a> {
     edges: &'a [&'a RolloutEdge],
-    new: OutcomeCounts,
+    /// `None` for HTTP requests and connections.
+    kind: Option<KafkaRequest>,
+    pub new: OutcomeCounts,
     /// Samples of the old version that have enough requests. The new version must be worse than each of them.
     baselines: Vec<OutcomeCounts>,
 }
@@ -32,12 +37,13 @@ pub(super) struct Comparison<'a> {
 impl<'a> Comparison<'a> {
     /// `nearby` are those of the `old` edges that are in the same regions as `edges`.
     pub(super) fn new(
+        kind: Option<KafkaRequest>,
         strategy: &Strategy,
         edges: &'a [&'a RolloutEdge],
         nearby: &[&RolloutEdge],
         old: &[&RolloutEdge],
     ) -> Self {
-        Self::of(None, strategy, edges, nearby, old)
+        Self::of(None, kind, strategy, edges, nearby, old)
     }
 
     /// Returns the evidence if an asset's new version is clearly worse for one of its APIs, which a busy one would hide.
@@ -50,7 +56,10 @@ impl<'a> Comparison<'a> {
         let reports = edges.iter().filter_map(|edge| edge.traffic.as_ref());
         let apis = BTreeSet::from_iter(reports.flat_map(|counts| counts.apis.keys()));
         let found = apis.into_iter().find_map(|api| {
-            Self::of(Some(api), strategy, edges, nearby, old).regression(strategy)
+            let mut kinds = [None].into_iter().chain(KafkaRequest::ALL.map(Some));
+            kinds.find_map(|kind| {
+                Self::of(Some(api), kind, strategy, edges, nearby, old).regression(strategy)
+            })
         })?;
         // The readers of an asset may not see the APIs of other teams.
         Some(format!("for one API that uses it, {found}"))
@@ -59,6 +68,7 @@ impl<'a> Comparison<'a> {
     /// Compares the traffic of one API, or else all of it.
     fn of(
         api: Option<&String>,
+        kind: Option<KafkaRequest>,
         strategy: &Strategy,
         edges: &'a [&'a RolloutEdge],
         nearby: &[&RolloutEdge],
@@ -66,9 +76,12 @@ impl<'a> Comparison<'a> {
     ) -> Self {
         let current = |counts: &RolloutCounts| {
             api.map_or_else(|| current(counts), |api| counts.apis.get(api)?.outcomes)
+                .map(|all| of_kind(all, kind))
         };
-        let before =
-            |counts: &RolloutCounts| api.map_or(counts.before, |api| counts.apis.get(api)?.before);
+        let before = |counts: &RolloutCounts| {
+            api.map_or(counts.before, |api| counts.apis.get(api)?.before)
+                .map(|all| of_kind(all, kind))
+        };
         let is_enough = |sample: &OutcomeCounts| sample.requests >= strategy.min_requests.into();
         let mut baselines = vec![sum(nearby, current)];
         if !baselines.iter().all(is_enough) {
@@ -78,9 +91,20 @@ impl<'a> Comparison<'a> {
         }
         Self {
             edges,
+            kind,
             new: sum(edges, current),
             baselines,
         }
+    }
+
+    /// Returns the name of what is counted.
+    pub(super) fn requests(&self) -> &'static str {
+        self.kind.map_or("requests", KafkaRequest::plural)
+    }
+
+    /// Whether either version has enough of these requests to be judged by them.
+    pub(super) fn is_in_use(&self, strategy: &Strategy) -> bool {
+        !self.baselines.is_empty() || self.new.requests >= strategy.min_requests.into()
     }
 
     /// Returns whether the sample is too small to tell its failures from `limit`, and from an old version that may keep it.
@@ -110,7 +134,7 @@ impl<'a> Comparison<'a> {
 
     /// Names the most frequent cause of failures, as in `, most with status 500`; empty if none is known.
     pub(super) fn failure_cause(&self) -> String {
-        self.cause(|counts| &counts.failure_causes)
+        self.cause(|counts| &counts.failure_causes, |counts| counts.errors)
     }
 
     fn failures(&self) -> Option<String> {
@@ -121,7 +145,8 @@ impl<'a> Comparison<'a> {
             && Share::new(failed, requests).evidence_above(FAILURES_MAX_ALONE) >= CLEAR
         {
             return Some(format!(
-                "{failed} of {requests} requests on the new version have failed{}",
+                "{failed} of {requests} {} on the new version have failed{}",
+                self.requests(),
                 self.failure_cause()
             ));
         }
@@ -138,9 +163,26 @@ impl<'a> Comparison<'a> {
         let baselines = self.complete_baselines();
         let increase = |what, class| self.increase(&baselines, what, CLIENT_INCREASE_MIN, class);
         let found = increase("were rejected by the gateway", |counts| counts.rejected)
+            .or_else(|| self.rejections_alone())
             .or_else(|| increase("were client errors", |counts| counts.client_errors))
             .or_else(|| increase("were given up by their clients", |counts| counts.abandoned))?;
-        Some(found + &self.cause(|counts| &counts.other_causes))
+        Some(
+            found
+                + &self.cause(
+                    |counts| &counts.other_causes,
+                    |counts| counts.requests.saturating_sub(counts.errors),
+                ),
+        )
+    }
+
+    /// Kafka clients have authenticated before they send requests, so strangers do not explain their rejections.
+    fn rejections_alone(&self) -> Option<String> {
+        let OutcomeCounts {
+            rejected, requests, ..
+        } = self.new;
+        let name = self.kind?.plural();
+        (self.baselines.is_empty() && Share::new(rejected, requests).evidence_above(FAILURES_MAX_ALONE) >= CLEAR)
+.then(|| format!("{rejected} of {requests} {name} on the new version were rejected by the gateway"))
     }
 
     fn increase(
@@ -161,9 +203,10 @@ impl<'a> Comparison<'a> {
             .first()
             .filter(|_| baselines.iter().all(is_better))?;
         Some(format!(
-            "{} of {} requests on the new version {what}, against {} of {} on the old one",
+            "{} of {} {} on the new version {what}, against {} of {} on the old one",
             class(&self.new),
             self.new.requests,
+            self.requests(),
             class(old),
             old.requests
         ))
@@ -197,21 +240,46 @@ impl<'a> Comparison<'a> {
         )
     }
 
-    fn cause(&self, of: fn(&RolloutCounts) -> &HashMap<String, u64>) -> String {
+    fn cause(
+        &self,
+        of: fn(&RolloutCounts) -> &HashMap<String, u64>,
+        of_kafka: fn(KafkaRequestCounts) -> u64,
+    ) -> String {
         let mut causes = BTreeMap::<&str, u64>::new();
-        for (cause, count) in self
-            .edges
-            .iter()
-            .filter_map(|edge| edge.traffic.as_ref())
-            .flat_map(of)
-        {
+        let reports = self.edges.iter().filter_map(|edge| edge.traffic.as_ref());
+        let counted: Vec<_> = match self.kind {
+            None => reports
+                .flat_map(of)
+                .map(|(cause, count)| (cause, *count))
+                .collect(),
+            Some(kind) => reports
+                .flat_map(|counts| &counts.kafka_causes)
+                .map(|(cause, counts)| (cause, of_kafka(kind.of(Some(*counts)))))
+                .collect(),
+        };
+        for (cause, count) in counted.into_iter().filter(|(_, count)| *count > 0) {
             let total = causes.entry(cause).or_default();
-            *total = total.saturating_add(*count);
+            *total = total.saturating_add(count);
         }
         let first = causes.into_iter().max_by_key(|(_, count)| *count);
         first
             .map(|(cause, _)| format!(", most with {cause}"))
             .unwrap_or_default()
+    }
+}
+
+fn of_kind(all: OutcomeCounts, kind: Option<KafkaRequest>) -> OutcomeCounts {
+    let Some(own) = kind.map(|kind| kind.of(all.kafka)) else {
+        return all;
+    };
+    OutcomeCounts {
+        duration_ms: all.duration_ms,
+        requests: own.requests,
+        failed: own.errors,
+        rejected: own.rejected,
+        client_errors: own.client_errors,
+        abandoned: own.abandoned,
+        ..OutcomeCounts::default()
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tidegate_model::rollout::Strategy;
 use tidegate_proto::analytics::v1::Measures;
-use tidegate_wire::analytics::measures;
+use tidegate_wire::analytics::{kafka::KafkaRequest, measures};
 
 use super::{RolloutEdge, comparison::Comparison};
 
@@ -67,15 +67,12 @@ fn of_group(
                 .filter(|edge| includes(&edge.labels.region)),
         )
     };
-    let judge = |edges, nearby: &[_], has_soaked| {
-        let comparison = Comparison::new(strategy, edges, nearby, old);
-        match error_rate(strategy, &total(edges), &comparison, has_soaked) {
-            failed @ Verdict::Failed(_) => failed,
-            other => comparison
-                .regression(strategy)
-                .or_else(|| Comparison::regression_of_one_api(strategy, edges, nearby, old))
-                .map_or(other, Verdict::Failed),
-        }
+    let judge = |edges, nearby: &[_], has_soaked| match outcomes(
+        strategy, edges, nearby, old, has_soaked,
+    ) {
+        failed @ Verdict::Failed(_) => failed,
+        other => Comparison::regression_of_one_api(strategy, edges, nearby, old)
+            .map_or(other, Verdict::Failed),
     };
     let nearby = old_in(&|region| regions.contains_key(region));
     let whole =
@@ -96,6 +93,36 @@ fn of_group(
     failed.unwrap_or(whole)
 }
 
+/// Judges requests and connections, and then each kind of Kafka request that is in use.
+fn outcomes(
+    strategy: &Strategy,
+    edges: &[&RolloutEdge],
+    nearby: &[&RolloutEdge],
+    old: &[&RolloutEdge],
+    has_soaked: bool,
+) -> Verdict {
+    let judge = |comparison: &Comparison<'_>| match error_rate(strategy, comparison, has_soaked) {
+        failed @ Verdict::Failed(_) => failed,
+        other => comparison
+            .regression(strategy)
+            .map_or(other, Verdict::Failed),
+    };
+    let plain = Comparison::new(None, strategy, edges, nearby, old);
+    let kinds =
+        KafkaRequest::ALL.map(|kind| Comparison::new(Some(kind), strategy, edges, nearby, old));
+    let (used, rare): (Vec<_>, Vec<_>) = kinds.iter().partition(|kind| kind.is_in_use(strategy));
+    let is_clean = |few: &Comparison<'_>| few.new.failed == 0 && few.new.rejected == 0;
+    match (judge(&plain), used.into_iter().map(judge).max()) {
+        // Kafka clients open few connections, and send many requests on them.
+        (Verdict::Undecided(_), Some(kafka))
+            if is_clean(&plain) && rare.into_iter().all(is_clean) =>
+        {
+            kafka
+        }
+        (verdict, kafka) => verdict.max(kafka.unwrap_or(Verdict::Passed)),
+    }
+}
+
 fn total(edges: &[&RolloutEdge]) -> Measures {
     let mut total = Measures::default();
     for traffic in edges.iter().filter_map(|edge| edge.measures()) {
@@ -104,23 +131,19 @@ fn total(edges: &[&RolloutEdge]) -> Measures {
     total
 }
 
-fn error_rate(
-    strategy: &Strategy,
-    new: &Measures,
-    comparison: &Comparison<'_>,
-    has_soaked: bool,
-) -> Verdict {
+fn error_rate(strategy: &Strategy, comparison: &Comparison<'_>, has_soaked: bool) -> Verdict {
     let Some(limit) = strategy.max_error_rate else {
         return Verdict::Passed;
     };
+    let (new, name) = (&comparison.new, comparison.requests());
     let (errors, requests, needed) = (
-        new.errors,
-        new.requests.max(new.errors),
+        new.failed,
+        new.requests.max(new.failed),
         strategy.min_requests,
     );
     if requests < u64::from(needed) {
         return Verdict::Undecided(format!(
-            "too few requests to evaluate the error rate: {requests} on the new version, {needed} needed"
+            "too few {name} to evaluate the error rate: {requests} on the new version, {needed} needed"
         ));
     }
     let allowed = requests as f64 * limit / 100.0;
@@ -133,7 +156,7 @@ fn error_rate(
     }
     let rate = errors as f64 * 100.0 / requests as f64;
     Verdict::Failed(format!(
-        "error rate {rate:.1}% is above {limit}%: {errors} of {requests} requests on the new version have failed{}",
+        "error rate {rate:.1}% is above {limit}%: {errors} of {requests} {name} on the new version have failed{}",
         comparison.failure_cause()
     ))
 }

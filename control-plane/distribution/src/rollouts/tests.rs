@@ -6,7 +6,7 @@ use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 use serde_json::{Value, json};
 use tidegate_model::rollout::Strategy;
 use tidegate_proto::{
-    analytics::v1::Measures,
+    analytics::v1::{KafkaCounts, KafkaRequestCounts, Measures},
     report::v1::{ApiOutcomes, OutcomeCounts, RolloutCounts},
 };
 use tidegate_sync::waves::EdgeLabels;
@@ -471,5 +471,56 @@ fn steady_errors_in_small_samples_roll_back_at_most_one_of_200() {
         };
         let seeds = Vec::from_iter((0..200).filter(is_rolled_back));
         assert!(seeds.len() <= 1, "{limit:?}: {seeds:?}");
+    }
+}
+
+#[test]
+fn produce_requests_are_judged_apart_from_connections_and_fetches() {
+    let traffic = |requests, rejected, errors| OutcomeCounts {
+        duration_ms: 10_000,
+        requests: 2,
+        kafka: Some(KafkaCounts {
+            produce: Some(KafkaRequestCounts {
+                requests,
+                errors,
+                rejected,
+                ..KafkaRequestCounts::default()
+            }),
+            fetch: Some(KafkaRequestCounts {
+                requests: 100_000,
+                ..KafkaRequestCounts::default()
+            }),
+            records: None,
+        }),
+        ..OutcomeCounts::default()
+    };
+    let (healthy, denied) = (traffic(400, 0, 0), traffic(400, 400, 0));
+    let older_edge = OutcomeCounts {
+        kafka: None,
+        ..healthy
+    };
+    let rejected = "400 of 400 produce requests on the new version were rejected";
+    for (new, old, expected) in [
+        (healthy, healthy, "Completed"),
+        (denied, denied, "Completed"),
+        (denied, healthy, rejected),
+        (denied, older_edge, rejected),
+        (
+            traffic(400, 0, 100),
+            healthy,
+            "100 of 400 produce requests on the new version have failed",
+        ),
+        (traffic(0, 0, 0), healthy, "too few produce requests"),
+        (traffic(2, 2, 0), older_edge, "too few requests"),
+        (older_edge, older_edge, "too few requests"),
+    ] {
+        let mut fleet = Fleet::new(
+            &json!({"waves": ["50%"], "soak": "5s", "maxErrorRate": "5%"}),
+            &["", ""],
+        );
+        fleet.report(0, new, Some(old));
+        fleet.report(1, old, Some(old));
+        let status = format!("{:?}", fleet.run(30));
+        assert!(status.contains(expected), "{expected}: {status}");
     }
 }

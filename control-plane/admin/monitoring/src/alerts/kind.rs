@@ -150,6 +150,13 @@ impl PlainHooks for Alerts {
                 level::MONITORING,
             )?;
         }
+        if alert.condition.is_about_kafka() {
+            resource::check_level(
+                state,
+                "an alert on Kafka requests or records",
+                level::KAFKA_OUTCOMES,
+            )?;
+        }
         if alert.condition.is_about_webhooks() {
             resource::check_level(state, "an alert on webhooks", level::MONITORING)?;
         }

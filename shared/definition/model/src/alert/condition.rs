@@ -77,6 +77,22 @@ pub enum Condition {
     },
     /// A webhook subscription is in `FAILURE`.
     WebhookFailed,
+    /// The gateway or the broker rejects too large a share of the produce requests, or of the fetch requests.
+    KafkaRejectionRate {
+        /// The time over which requests are counted.
+        window: Duration,
+        /// In percent.
+        above: f64,
+        /// With fewer requests of a kind the condition does not hold for that kind.
+        min_requests: u64,
+    },
+    /// Steps cannot read too many Kafka records.
+    KafkaUnreadableRecords {
+        /// The time over which records are counted.
+        window: Duration,
+        /// In records.
+        above: u64,
+    },
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -90,6 +106,8 @@ enum Type {
     EdgeOffline,
     WebhookBacklog,
     WebhookFailed,
+    KafkaRejectionRate,
+    KafkaUnreadableRecords,
 }
 
 impl Label for Type {
@@ -103,6 +121,8 @@ impl Label for Type {
         ("EDGE_OFFLINE", Self::EdgeOffline),
         ("WEBHOOK_BACKLOG", Self::WebhookBacklog),
         ("WEBHOOK_FAILED", Self::WebhookFailed),
+        ("KAFKA_REJECTION_RATE", Self::KafkaRejectionRate),
+        ("KAFKA_UNREADABLE_RECORDS", Self::KafkaUnreadableRecords),
     ];
 }
 
@@ -113,6 +133,8 @@ impl Type {
             Self::Latency => &["type", "window", "above", "percentile", "minRequests"],
             Self::RequestCount => &["type", "window", "above", "below", "statuses"],
             Self::NoTraffic => &["type", "window"],
+            Self::KafkaRejectionRate => &["type", "window", "above", "minRequests"],
+            Self::KafkaUnreadableRecords => &["type", "window", "above"],
             Self::QuotaUsage | Self::WebhookBacklog => &["type", "above"],
             Self::EndpointDown | Self::EdgeOffline | Self::WebhookFailed => &["type"],
         }
@@ -127,6 +149,8 @@ impl Condition {
             Self::ErrorRate { window, .. }
             | Self::Latency { window, .. }
             | Self::RequestCount { window, .. }
+            | Self::KafkaRejectionRate { window, .. }
+            | Self::KafkaUnreadableRecords { window, .. }
             | Self::NoTraffic { window } => Some(*window),
             Self::EndpointDown
             | Self::QuotaUsage { .. }
@@ -140,6 +164,15 @@ impl Condition {
     #[must_use]
     pub fn is_about_webhooks(&self) -> bool {
         matches!(self, Self::WebhookBacklog { .. } | Self::WebhookFailed)
+    }
+
+    /// Whether it watches only Kafka requests or records.
+    #[must_use]
+    pub fn is_about_kafka(&self) -> bool {
+        matches!(
+            self,
+            Self::KafkaRejectionRate { .. } | Self::KafkaUnreadableRecords { .. }
+        )
     }
 
     /// Reads the field `condition` of an alert.
@@ -184,6 +217,15 @@ impl Condition {
                 }
             }
             Type::WebhookFailed => Self::WebhookFailed,
+            Type::KafkaRejectionRate => Self::KafkaRejectionRate {
+                window: window(),
+                above: percent(),
+                min_requests: min_requests(),
+            },
+            Type::KafkaUnreadableRecords => Self::KafkaUnreadableRecords {
+                window: window(),
+                above: at.integer("above", 0..=COUNT_MAX, 0).unsigned_abs(),
+            },
         })
     }
 }
@@ -267,6 +309,12 @@ impl fmt::Display for Condition {
             Self::EdgeOffline => f.write_str("an edge is offline"),
             Self::WebhookBacklog { above } => write!(f, "webhook backlog above {above} messages"),
             Self::WebhookFailed => f.write_str("a webhook has failed"),
+            Self::KafkaRejectionRate { above, .. } => {
+                write!(f, "Kafka rejection rate above {above} %")
+            }
+            Self::KafkaUnreadableRecords { above, .. } => {
+                write!(f, "more than {above} unreadable Kafka records")
+            }
         }?;
         self.window().map_or(Ok(()), |window| {
             write!(f, " in {}", format_duration(window))
@@ -280,13 +328,13 @@ object! {
         r#type: one_of::<Type>().required(),
         /// The time over which traffic is counted, from `10s` to `1h`.
         window: Text.or("5m"),
-        /// The condition holds above this value: a percentage, milliseconds, or a number of requests or messages.
+        /// The condition holds above this value: a percentage, milliseconds, or a number of requests, messages or records.
         above: Scalar,
         /// For `REQUEST_COUNT`: the condition holds below this number.
         below: Integer(1, COUNT_MAX),
         /// For `LATENCY`: the percentile.
         percentile: integer(1..=100, 95),
-        /// For `ERROR_RATE` and `LATENCY`: with fewer requests the condition does not hold.
+        /// For `ERROR_RATE`, `LATENCY` and `KAFKA_REJECTION_RATE`: with fewer requests the condition does not hold.
         minRequests: integer(1..=COUNT_MAX, 1),
         /// For `ERROR_RATE` and `REQUEST_COUNT`: the statuses or classes that count, such as `429` or `5xx`.
         statuses: List(&Scalar),

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_model::alert::Condition;
-use tidegate_proto::analytics::v1::Measures;
-use tidegate_wire::analytics::{INTERVAL_MS, measures};
+use tidegate_proto::analytics::v1::{KafkaRequestCounts, Measures};
+use tidegate_wire::analytics::{INTERVAL_MS, kafka::KafkaRequest, measures};
 
 use super::{
     edges::Serving,
@@ -111,7 +111,6 @@ pub(super) struct Counts {
 /// Judges a condition that has a window.
 pub(super) fn verdict(condition: &Condition, counts: &Counts, coverage: Coverage) -> Verdict {
     let Counts { total, with_status } = counts;
-    let too_few = |count, min| Verdict::Clear(format!("{count} requests, fewer than {min}"));
     match (condition, coverage) {
         (Condition::RequestCount { above, below, .. }, coverage) => {
             let count = with_status.unwrap_or(total.requests);
@@ -132,35 +131,116 @@ pub(super) fn verdict(condition: &Condition, counts: &Counts, coverage: Coverage
             Verdict::Holds { detail, .. } => Verdict::holds(format!("{detail}; {reason}")),
             _ => Verdict::Unknown(reason),
         },
-        (Condition::ErrorRate { min_requests, .. }, _) if total.requests < *min_requests => {
-            too_few(total.requests, min_requests)
+        (
+            Condition::ErrorRate {
+                above,
+                min_requests,
+                ..
+            },
+            _,
+        ) => {
+            let mut shares = vec![Share {
+                count: with_status.unwrap_or(total.errors),
+                requests: total.requests,
+                name: "requests",
+            }];
+            // Kafka requests have no status.
+            if with_status.is_none() {
+                shares.extend(Share::of_kafka(total, |counts| counts.errors));
+            }
+            rate_verdict(&shares, "errors", *above, *min_requests)
         }
-        (Condition::ErrorRate { above, .. }, _) => {
-            let (errors, requests) = (with_status.unwrap_or(total.errors), total.requests);
-            // A stream can fail in a later window than that of its request.
-            let requests = requests.max(errors);
-            let rate = errors as f64 * 100.0 / requests as f64;
-            let detail = format!("{rate:.1} % errors: {errors} of {requests} requests");
-            Verdict::of(rate > *above, detail)
+        (
+            Condition::KafkaRejectionRate {
+                above,
+                min_requests,
+                ..
+            },
+            _,
+        ) => {
+            let shares = Share::of_kafka(total, |counts| {
+                counts.rejected.saturating_add(counts.client_errors)
+            });
+            rate_verdict(&shares, "rejected", *above, *min_requests)
         }
-        (Condition::Latency { min_requests, .. }, _) if total.latency_count < *min_requests => {
-            too_few(total.latency_count, min_requests)
+        (Condition::KafkaUnreadableRecords { above, .. }, _) => {
+            let records = total.kafka.and_then(|kafka| kafka.records);
+            let count = records.unwrap_or_default().unreadable;
+            Verdict::of(count > *above, format!("{count} unreadable records"))
         }
         (
             Condition::Latency {
-                above, percentile, ..
+                above,
+                percentile,
+                min_requests,
+                ..
             },
             _,
-        ) => match measures::percentile(total, *percentile) {
-            Some(micros) => {
-                let (millis, requests) = (micros / 1000.0, total.latency_count);
-                let detail = format!("p{percentile} of {requests} requests is {millis:.1} ms");
-                Verdict::of(millis > *above, detail)
-            }
-            None => Verdict::Unknown("the store has no histogram".to_owned()),
-        },
+        ) => latency_verdict(total, *percentile, *above, *min_requests),
         _ => Verdict::Unknown("not a condition on traffic".to_owned()),
     }
+}
+
+fn too_few(count: u64, min: u64) -> Verdict {
+    Verdict::Clear(format!("{count} requests, fewer than {min}"))
+}
+
+fn latency_verdict(total: &Measures, percentile: u8, above: f64, min_requests: u64) -> Verdict {
+    let requests = total.latency_count;
+    match measures::percentile(total, percentile).map(|micros| micros / 1000.0) {
+        _ if requests < min_requests => too_few(requests, min_requests),
+        Some(millis) => Verdict::of(
+            millis > above,
+            format!("p{percentile} of {requests} requests is {millis:.1} ms"),
+        ),
+        None => Verdict::Unknown("the store has no histogram".to_owned()),
+    }
+}
+
+/// Some of the requests of one kind.
+struct Share {
+    count: u64,
+    requests: u64,
+    name: &'static str,
+}
+
+impl Share {
+    fn of_kafka(total: &Measures, count: fn(KafkaRequestCounts) -> u64) -> [Self; 2] {
+        KafkaRequest::ALL.map(|kind| {
+            let counts = kind.of(total.kafka);
+            Self {
+                count: count(counts),
+                requests: counts.requests,
+                name: kind.plural(),
+            }
+        })
+    }
+
+    /// A stream can fail in a later window than that of its request.
+    fn total(&self) -> u64 {
+        self.requests.max(self.count)
+    }
+
+    fn percent(&self) -> f64 {
+        self.count as f64 * 100.0 / self.total() as f64
+    }
+}
+
+/// Judges the largest of the shares that have enough requests, or the first of equal ones.
+fn rate_verdict(shares: &[Share], what: &str, above: f64, min_requests: u64) -> Verdict {
+    let enough = shares.iter().filter(|share| share.requests >= min_requests);
+    let Some(worst) = enough
+        .rev()
+        .max_by(|a, b| a.percent().total_cmp(&b.percent()))
+    else {
+        let most = shares.iter().map(|share| share.requests).max();
+        return too_few(most.unwrap_or(0), min_requests);
+    };
+    let (rate, total, Share { count, name, .. }) = (worst.percent(), worst.total(), worst);
+    Verdict::of(
+        rate > above,
+        format!("{rate:.1} % {what}: {count} of {total} {name}"),
+    )
 }
 
 /// Missing data can only raise a count.
@@ -234,6 +314,38 @@ mod tests {
             ];
             let found = coverages.map(|one| verdict(&alert.condition, &counts, one).letter());
             assert_eq!(String::from_iter(found), expected, "{condition} {requests}");
+        }
+    }
+
+    #[test]
+    fn fetches_do_not_hide_what_happens_to_produce_requests() {
+        let mut counts = Counts::default();
+        let kafka = counts.total.kafka.get_or_insert_default();
+        kafka.fetch.get_or_insert_default().requests = 100_000;
+        kafka.records.get_or_insert_default().unreadable = 1;
+        kafka.produce = Some(KafkaRequestCounts {
+            requests: 100,
+            errors: 10,
+            rejected: 20,
+            client_errors: 10,
+            abandoned: 0,
+        });
+        for (condition, expected) in [
+            (json!({"type": "ERROR_RATE", "above": 9}), 'h'),
+            (json!({"type": "ERROR_RATE", "above": 10}), 'c'),
+            (
+                json!({"type": "ERROR_RATE", "above": 9, "minRequests": 101}),
+                'c',
+            ),
+            (json!({"type": "REQUEST_COUNT", "above": 0}), 'c'),
+            (json!({"type": "KAFKA_REJECTION_RATE", "above": 29}), 'h'),
+            (json!({"type": "KAFKA_REJECTION_RATE", "above": 30}), 'c'),
+            (json!({"type": "KAFKA_UNREADABLE_RECORDS"}), 'h'),
+            (json!({"type": "KAFKA_UNREADABLE_RECORDS", "above": 1}), 'c'),
+        ] {
+            let alert = Alert::read(&json!({"condition": condition})).unwrap();
+            let found = verdict(&alert.condition, &counts, Coverage::Complete);
+            assert_eq!(found.letter(), expected, "{condition}");
         }
     }
 
