@@ -137,6 +137,8 @@ test("gaps, missing nodes and losses are stated, and a drag narrows the range", 
   ]);
   await expect(page.getByText("1,200 records left out by sampling")).toBeVisible();
   await expect(region(page, "Requests")).toContainText("≥ 12");
+  await expect(region(page, "Produce requests")).toContainText("≥ 9");
+  await expect(region(page, "Inspected records by outcome")).toContainText("Unreadable");
   const chart = region(page, "Requests by status").getByRole("slider");
   await chart.hover();
   await expect(chart).toHaveAttribute("aria-valuetext", /12:01.*12:02, No data$/);

@@ -91,7 +91,8 @@ const START = Date.UTC(2027, 0, 31, 12);
 
 /** Gives every query of the page three buckets, of which the second is a gap, and a missing node and losses. */
 export async function mockIncompleteCounts(page: Page): Promise<void> {
-  const total = { requests: 12n, latency: { p50Ms: 2, p95Ms: 8, p99Ms: 9 } };
+  const kafka = { produce: { requests: 9n, rejected: 4n }, records: { passed: 5n, unreadable: 2n } };
+  const total = { requests: 12n, kafka, latency: { p50Ms: 2, p95Ms: 8, p99Ms: 9 } };
   const buckets = [0, 1, 2].map((index) => ({
     timeMs: BigInt(START + index * 60_000),
     statistics: index === 1 ? undefined : { ...total, requests: 6n },

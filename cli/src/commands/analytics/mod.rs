@@ -2,6 +2,7 @@
 
 mod details;
 mod follow;
+mod kafka;
 mod llm_usage;
 mod logs;
 mod query;

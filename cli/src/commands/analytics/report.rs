@@ -8,7 +8,7 @@ use tidegate_proto::admin::v1::{
     QueryAnalyticsResponse, Statistics, StatisticsBucket, StatisticsGroup,
 };
 
-use super::llm_usage;
+use super::{kafka, llm_usage};
 use crate::{
     args::GroupBy,
     output::{self, Column, cell, column, wide},
@@ -265,6 +265,7 @@ impl Report {
             let (ended, mean) = (known.connections_ended, of("meanConnectionMs"));
             fields["connections"] = json!(format!("{ended} ended, mean {mean} ms"));
         }
+        let fields = merge(fields, kafka::summary(known.kafka));
         output::fields(&merge(fields, llm_usage::summary(known.llm_usage)))
     }
 
@@ -274,7 +275,11 @@ impl Report {
             false => TRAFFIC_COLUMNS,
         };
         let usage = llm_usage::columns(rows);
-        output::table(&[labels, measures, usage].concat(), rows, is_wide)
+        output::table(
+            &[labels, measures, usage, kafka::columns(rows)].concat(),
+            rows,
+            is_wide,
+        )
     }
 
     fn group(&self, group: &StatisticsGroup) -> Value {
@@ -342,6 +347,7 @@ impl Report {
         );
         if !self.is_health {
             value = merge(value, llm_usage::fields(known.llm_usage));
+            value = merge(value, kafka::fields(known.kafka));
         }
         if let (None, Some(fields)) = (statistics, value.as_object_mut()) {
             fields.values_mut().for_each(|field| *field = Value::Null);

@@ -44,6 +44,18 @@ const CONDITIONS: Record<string, Condition> = {
   EDGE_OFFLINE: { label: "An edge is offline", template: {}, others: [] },
   WEBHOOK_BACKLOG: { label: "Webhook backlog", template: { above: 1000 }, above: "Above (messages)", others: [] },
   WEBHOOK_FAILED: { label: "A webhook has failed", template: {}, others: [] },
+  KAFKA_REJECTION_RATE: {
+    label: "Kafka rejection rate",
+    template: { above: 5 },
+    above: "Above (%)",
+    others: ["window", "minRequests"],
+  },
+  KAFKA_UNREADABLE_RECORDS: {
+    label: "Unreadable Kafka records",
+    template: { above: 0 },
+    above: "Above (records)",
+    others: ["window"],
+  },
 };
 
 const SEVERITIES = ["INFO", "WARNING", "CRITICAL"].map((value) => ({ value, label: sentence(value) }));

@@ -18,8 +18,9 @@ import {
   isShown,
   useGroups,
 } from "./groups";
+import { KafkaTraffic } from "./KafkaTraffic";
 import { LlmUsage } from "./LlmUsage";
-import { formatMetric, formatValue, METRICS, type Metric } from "./metrics";
+import { formatMetric, formatValue, KAFKA_REQUESTS, METRICS, type Metric } from "./metrics";
 import { NoData, Panel, Panels, Tile } from "./Panel";
 import { type AnalyticsQuery, useAnalytics, type View } from "./view";
 
@@ -125,6 +126,7 @@ export function Traffic({ view, rankings = RANKINGS }: { view: View; rankings?: 
         <Panels>
           <Numbers {...shared} hasMessages={hasMessages} />
           {total?.llmUsage && <LlmUsage {...shared} />}
+          <KafkaTraffic {...shared} />
           <StatusChart {...shared} />
           {!isIdle && (
             <>
@@ -212,11 +214,16 @@ function Top({ view, title, grouping, hint, width }: Ranking & { view: View; wid
           view={view}
           data={data}
           grouping={grouping}
-          metrics={
-            isAboutErrors
-              ? [REQUESTS]
-              : [REQUESTS, { ...ERROR_RATE, label: "Errors" }, { ...LATENCY_P95, label: "p95" }]
-          }
+          metrics={[
+            REQUESTS,
+            ...(isAboutErrors
+              ? []
+              : [
+                  { ...ERROR_RATE, label: "Errors" },
+                  { ...LATENCY_P95, label: "p95" },
+                ]),
+            ...(data.total?.kafka ? [KAFKA_REQUESTS] : []),
+          ]}
           empty={<Empty title="None in this range" description={hint} />}
         />
       )}

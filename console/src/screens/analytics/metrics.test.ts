@@ -1,7 +1,7 @@
 import { StatisticsSchema } from "@admin/analytics_pb";
 import { create } from "@bufbuild/protobuf";
 import { expect, test } from "vitest";
-import { AVAILABILITY, formatMetric, LLM_METRICS, METRICS } from "./metrics";
+import { AVAILABILITY, formatMetric, kafkaRequests, LLM_METRICS, METRICS } from "./metrics";
 
 test("what is unknown or undefined is not written as zero", () => {
   const idle = create(StatisticsSchema);
@@ -23,4 +23,11 @@ test("one failure in a million is not rounded away", () => {
   const statistics = create(StatisticsSchema, { requests: 1_000_000n, errors: 1n });
   expect(formatMetric(METRICS.ERROR_RATE, statistics)).toMatch(/^< 0.01 %$/);
   expect(formatMetric(AVAILABILITY, statistics)).toMatch(/^> 99.99 %$/);
+});
+
+test("the outcomes of Kafka requests add up to their number", () => {
+  const produce = { requests: 15n, rejected: 4n, clientErrors: 3n, abandoned: 2n, errors: 1n };
+  const statistics = create(StatisticsSchema, { kafka: { produce } });
+  expect(Object.values(kafkaRequests("produce")).map((metric) => metric.of(statistics))).toEqual([5, 4, 3, 2, 1]);
+  expect(kafkaRequests("fetch").succeeded.of(statistics)).toBe(0);
 });

@@ -66,6 +66,42 @@ export const LLM_METRICS = {
   FIRST_TOKEN: { label: "Time to first token", unit: "ms", of: (all) => all.llmUsage?.meanFirstTokenMs },
 } satisfies Record<string, Metric>;
 
+type Kafka = NonNullable<Statistics["kafka"]>;
+
+const kafka = (label: string, count: (counts: Kafka) => bigint | undefined): Metric => ({
+  label,
+  unit: "count",
+  of: (all) => Number((all.kafka && count(all.kafka)) ?? 0),
+});
+
+export const KAFKA_REQUESTS = kafka(
+  "Produce and fetch",
+  (all) => (all.produce?.requests ?? 0n) + (all.fetch?.requests ?? 0n),
+);
+
+/** Returns the outcomes of one kind of Kafka request. */
+export function kafkaRequests(
+  kind: "produce" | "fetch",
+): Record<"succeeded" | "rejected" | "clientErrors" | "abandoned" | "failed", Metric> {
+  return {
+    succeeded: kafka(
+      "Succeeded",
+      ({ [kind]: own }) => own && own.requests - own.rejected - own.clientErrors - own.abandoned - own.errors,
+    ),
+    rejected: kafka("Rejected", (all) => all[kind]?.rejected),
+    clientErrors: kafka("Client errors", (all) => all[kind]?.clientErrors),
+    abandoned: kafka("Abandoned", (all) => all[kind]?.abandoned),
+    failed: kafka("Failed", (all) => all[kind]?.errors),
+  };
+}
+
+export function kafkaRecords(
+  label: string,
+  outcome: "passed" | "changed" | "filtered" | "rejected" | "unreadable",
+): Metric {
+  return kafka(label, ({ records }) => records?.[outcome]);
+}
+
 /** Of health checks. */
 export const AVAILABILITY: Metric = {
   label: "Availability",
