@@ -99,10 +99,10 @@ fn denied_writes_roll_back(gateway: &Gateway, mut api: NativeApi<'_>) -> anyhow:
         "--soak",
         "1h",
         "--max-error-rate",
-        "5",
+        "5%",
     ])?;
     let status = wait_for("the rollout to end", TEST_TIMEOUT, || {
-        write_and_read(gateway, &["{}"; 100], 0)?;
+        write_and_read(gateway, &["{}"; 10], 0)?;
         Ok(Some(system.json(&["rollout", "status", "orders"])?)
             .filter(|status| status["state"] != "running"))
     })?;

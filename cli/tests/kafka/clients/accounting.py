@@ -7,8 +7,9 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from librdkafka import CONNECTION, TIMEOUT, take
 from suite import SETTINGS, name
 
-producer = Producer(CONNECTION | {"linger.ms": 0})
 for value in sys.argv[2:]:
+    # A producer remembers a denial, and would send no further request.
+    producer = Producer(CONNECTION | {"linger.ms": 0})
     producer.produce(name("orders"), value, partition=0)
     assert producer.flush(TIMEOUT) == 0, "no result in time"
 if SETTINGS["read"]:
