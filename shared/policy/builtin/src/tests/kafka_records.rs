@@ -4,7 +4,10 @@ use bytes::Bytes;
 use serde_json::json;
 use tidegate_policy::{KafkaRecord, KafkaVerdict};
 
-use crate::testing::{apply, record};
+use crate::{
+    expression_notices,
+    testing::{apply, record},
+};
 
 /// A record with a binary key and header, and JSON in Latin-1.
 fn binary() -> KafkaRecord {
@@ -101,6 +104,8 @@ fn missing_data_does_not_give_records_a_common_key() {
             ("eu-{#message.key}", "no key", ""),
             ("{#api.id}{#message.topic}{#message.key}", "no key", ""),
             ("eu-{#message.key ?: ''}", "eu-", ""),
+            ("{#message.key + '-eu'}", "no key", ""),
+            ("{#message.key ?: 'null'}", "null", ""),
             ("{#message.key}", "rejected", "expression"),
         ],
     );
@@ -115,6 +120,8 @@ fn missing_data_does_not_give_records_a_common_key() {
         &text(),
         &[
             ("eu-{#message.jsonContent.id}", "rejected", "not_json"),
+            ("{#message.jsonKey}", "rejected", "not_json"),
+            ("{#message.jsonContent.id + '-eu'}", "rejected", "not_json"),
             ("eu-{#message.headers['h']}", "rejected", "expression"),
             ("{#message.key}-{#message.headers['h']}", "k-", "expression"),
         ],
@@ -213,6 +220,10 @@ fn a_missing_part_of_a_key_or_an_unreadable_header_does_not_stop_a_consumer() {
         (KafkaVerdict::Change, "not_text")
     );
     assert_eq!(record.headers[0].value, None);
+
+    let key = json!({"key": "{#message.jsonContent.name}"});
+    let verdict = apply("kafka-transform-key", &key, &mut record);
+    assert_eq!((verdict, record.key), (KafkaVerdict::Change, None));
 }
 
 #[test]
@@ -224,5 +235,35 @@ fn a_schema_id_is_removed_only_by_its_name() {
         let mut record = record("k", "v", &[("__value_schema_id", "id")]);
         apply("kafka-transform-headers", &configuration, &mut record);
         assert_eq!(record.headers.len(), headers);
+    }
+}
+
+#[test]
+fn a_key_has_no_rounded_number_and_no_text_for_a_missing_field() {
+    let value = r#"{"id": 18446744073709551614, "max": 9223372036854775807, "state": "annulled"}"#;
+    assert_keys(
+        &record("k", value, &[]),
+        &[
+            ("{#message.jsonContent.id}", "rejected", "expression"),
+            ("{#message.jsonContent.id + 'x'}", "rejected", "expression"),
+            (
+                "{#jsonPath(#message.content, '$.id')}",
+                "rejected",
+                "expression",
+            ),
+            ("{#message.jsonContent.id > 0}", "true", ""),
+            ("{#message.jsonContent.max}", "9223372036854775807", ""),
+            ("{#message.jsonContent.no + 'x'}", "rejected", "expression"),
+            ("{#message.jsonContent.state}", "annulled", ""),
+        ],
+    );
+}
+
+#[test]
+fn an_expression_that_is_plain_text_gets_a_warning() {
+    for (key, warnings) in [("{'eu-' + #message.key}", 1), ("eu-{#message.key}", 0)] {
+        let step = json!({"policy": "kafka-transform-key", "configuration": {"key": key}});
+        let api = json!({"type": "native", "flows": [{"publish": [step]}]});
+        assert_eq!(expression_notices(&api).len(), warnings, "{key}");
     }
 }

@@ -190,6 +190,16 @@ impl Checker {
         let Ok(template) = Template::compile(text) else {
             return;
         };
+        // A filter may lack its braces.
+        if self.is_kafka
+            && path.contains(".configuration")
+            && template.is_literal()
+            && text.contains("#message.")
+            && !text.trim_start().starts_with('#')
+        {
+            let message = "`#message` is plain text here, so all records get the same value; an expression begins with {#, {( or {T(, as in eu-{#message.key}";
+            self.add(NoticeCode::ConditionWithoutBraces, path, message.to_owned());
+        }
         for (variable, property) in template.variables() {
             match self
                 .variables

@@ -7,9 +7,7 @@ use tidegate_policy::{
 };
 
 use super::config::KafkaTransformHeadersConfig;
-use crate::kafka::support::{
-    ReadError, RecordStep, RecordTemplate, Rendered, record_policy, warn_of_growth,
-};
+use crate::kafka::support::{RecordStep, RecordTemplate, Rendered, record_policy, warn_of_growth};
 
 /// A whitelist keeps these, because a record cannot be decoded without them.
 const SCHEMA_HEADERS: [&[u8]; 2] = [b"__key_schema_id", b"__value_schema_id"];
@@ -91,7 +89,7 @@ impl RecordStep for Transformation {
                 ) => Some(bytes),
                 Err(error) if error.is_pending() => return KafkaVerdict::Undecided,
                 // A rejection would stop the consumer. The stored header must still be replaced.
-                Err(ReadError::NotText) if record.offset.is_some() => None,
+                Err(error) if error.is_inexact() && record.offset.is_some() => None,
                 Err(error) => {
                     let name = String::from_utf8_lossy(name);
                     return KafkaVerdict::Reject(format!(

@@ -84,6 +84,7 @@ impl RecordStep for Key {
         let key = match key {
             Ok(key) => Some(key),
             Err(error) if error.is_pending() => return KafkaVerdict::Undecided,
+            Err(error) if error.is_inexact() && record.offset.is_some() => None,
             Err(_marked) if self.may_be_missing => None,
             Err(error) => return KafkaVerdict::Reject(format!("no key for the record: {error}")),
         };

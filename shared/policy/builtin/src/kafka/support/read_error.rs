@@ -15,6 +15,8 @@ pub(crate) enum ReadError {
         "a conversion would corrupt bytes that are not UTF-8; use `bytes`, as in `#message.key.bytes`"
     )]
     NotText,
+    #[error("a number of 2^63 or more would lose digits")]
+    Rounded,
     #[error("the {0} is not JSON")]
     NotJson(&'static str),
     #[error("a tombstone has no JSON")]
@@ -29,10 +31,15 @@ impl ReadError {
         matches!(self, Self::Schema(DecodeError::Pending(_)))
     }
 
+    /// Returns whether there is a result, but one that differs from the record's data.
+    pub(crate) fn is_inexact(&self) -> bool {
+        matches!(self, Self::NotText | Self::Rounded)
+    }
+
     /// Marks the record as unreadable by the expression in `field`.
     pub(crate) fn mark(&self, record: &mut KafkaRecord, policy: &'static str, field: &str) {
         let cause = match self {
-            Self::Expression(_) | Self::Null => KafkaUnreadableCause::Expression,
+            Self::Expression(_) | Self::Null | Self::Rounded => KafkaUnreadableCause::Expression,
             Self::NotText => KafkaUnreadableCause::NotText,
             Self::NotJson(_) => KafkaUnreadableCause::NotJson,
             Self::Tombstone => KafkaUnreadableCause::Tombstone,

@@ -4,7 +4,11 @@ use bytes::Bytes;
 use tidegate_expression::{EvalError, EvalErrorKind, Template, Value, limits::TEXT_BYTES_MAX};
 use tidegate_policy::{ConfigError, KafkaConnection, KafkaRecord};
 
-use super::{binary_text, message::Message, read_error::ReadError};
+use super::{
+    binary_text,
+    message::{Message, is_rounded},
+    read_error::ReadError,
+};
 
 /// The template in one field of a step.
 #[derive(Debug)]
@@ -13,6 +17,8 @@ pub(crate) struct RecordTemplate {
     field: String,
     template: Template,
     may_convert: bool,
+    /// Whether a string literal looks like absent data, as in `?: 'null'`.
+    spells_absence: bool,
 }
 
 /// The result of a template. A null expression beside other parts adds no bytes.
@@ -30,6 +36,11 @@ pub(crate) enum Rendered {
     },
 }
 
+/// Returns whether the text has what `+` makes of null, or of the empty map that stands for unreadable JSON.
+fn shows_absence(text: &str) -> bool {
+    text.contains("null") || text.contains("{}")
+}
+
 impl RecordTemplate {
     pub(crate) fn compile(
         policy: &'static str,
@@ -42,6 +53,11 @@ impl RecordTemplate {
             field,
             template,
             may_convert: binary_text::may_convert(source),
+            spells_absence: source
+                .split(['\'', '"'])
+                .skip(1)
+                .step_by(2)
+                .any(shows_absence),
         })
     }
 
@@ -70,9 +86,13 @@ impl RecordTemplate {
         for part in self.template.evaluate_parts(message) {
             let value = part.map_err(|error| message.cause(&error))?;
             let is_of_record = message.reads.has_record_data.take();
-            has_null |= value.is_null();
+            let has_value = message.reads.has_value.take();
+            let may_hide_null = is_of_record && !has_value && !self.spells_absence;
+            let is_null = value.is_null()
+                || (may_hide_null && value.to_text().is_some_and(|text| shows_absence(&text)));
+            has_null |= is_null;
             reads_record |= is_of_record;
-            has_record_data |= is_of_record && !value.is_null();
+            has_record_data |= is_of_record && !is_null;
             self.append(&value, message, &mut bytes)?;
             if bytes.len() > TEXT_BYTES_MAX {
                 let kind = EvalErrorKind::Limit("length of text");
@@ -82,7 +102,7 @@ impl RecordTemplate {
         let bytes = Bytes::from(bytes);
         Ok(if !has_null {
             Rendered::Complete(bytes)
-        } else if !self.template.is_mixed() {
+        } else if !self.template.is_mixed() && bytes.is_empty() {
             Rendered::Null
         } else if reads_record && !has_record_data {
             Rendered::WithoutRecord {
@@ -113,6 +133,15 @@ impl RecordTemplate {
             return Ok(());
         }
         let text = value.to_text().unwrap_or_default();
+        if is_rounded(value)
+            || message
+                .reads
+                .rounded
+                .take()
+                .is_some_and(|number| text.contains(number.as_str()))
+        {
+            return Err(ReadError::Rounded);
+        }
         if (self.may_convert || is_repaired) && text.contains(char::REPLACEMENT_CHARACTER) {
             return Err(ReadError::NotText);
         }
