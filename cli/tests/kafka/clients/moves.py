@@ -11,6 +11,7 @@ from collections import defaultdict
 from pathlib import Path
 
 from confluent_kafka import Consumer, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
 
 SETTINGS = json.loads(sys.argv[1])
 FIRST, SECOND = SETTINGS["clusters"]
@@ -48,10 +49,12 @@ MOVES = [
 
 
 def fill(cluster, topic, count):
+    admin = AdminClient({"bootstrap.servers": cluster})
+    admin.create_topics([NewTopic(topic, 2)])[topic].result(TIMEOUT)
     producer = Producer({"bootstrap.servers": cluster})
     values = [f"{topic}:{number}/{count}" for number in range(count)]
-    for value in values:
-        producer.produce(topic, value)
+    for number, value in enumerate(values):
+        producer.produce(topic, value, partition=number % 2)
     assert producer.flush(TIMEOUT) == 0
     return set(values)
 
@@ -106,7 +109,8 @@ deploy(FIRST, [])
 members = [*SETTINGS["java"], Path(__file__).with_name("Members.java"), SETTINGS["servers"]]
 java = subprocess.Popen(members, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 threading.Thread(target=relay, args=[java.stdout]).start()
-for name in SETUPS:
+# Only the leader of a classic group asks for metadata when it rejoins, so each group gets a second member.
+for name in [*SETUPS] * 2:
     threading.Thread(target=read, args=[name]).start()
 try:
     sys.exit("\n".join(move_all()) or 0)

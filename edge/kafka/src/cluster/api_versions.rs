@@ -208,7 +208,7 @@ impl ApiVersions {
 
     /// Returns true if the client expects another cluster or broker than the one it has reached
     /// (KIP-1242).
-    fn is_misrouted(&self, client: &ClientInfo, node: Option<i32>) -> bool {
+    pub(crate) fn is_misrouted(&self, client: &ClientInfo, node: Option<i32>) -> bool {
         let is_other_cluster =
             client.cluster.is_some() && self.cluster.is_some() && client.cluster != self.cluster;
         let is_other_node = client

@@ -45,6 +45,9 @@ pub(crate) enum Verdict {
     /// The member has to rejoin.
     Fence,
     Retry(ResponseError),
+    /// The connection has to close before a fenced member rejoins. A classic assignment has no topic IDs, so librdkafka
+    /// can go on fetching the old log by its ID. It refreshes its metadata when it loses one connection and has another.
+    Disconnect,
 }
 
 impl Members {
@@ -61,6 +64,9 @@ impl Members {
         };
         let key = request.head.key;
         let mut member = match request.stage {
+            Stage::Joining if key == ApiKey::JOIN_GROUP && self.has_moved(&request.group) => {
+                return Ok(Verdict::Disconnect);
+            }
             Stage::Joining => return Ok(self.join(request, renaming)),
             // The removal may have left the group empty, and an empty group accepts any such commit.
             Stage::Outside if self.has_moved(&request.group) => return Ok(Verdict::Fence),
@@ -87,14 +93,13 @@ impl Members {
     }
 
     fn join(&mut self, request: &MemberRequest<'_>, renaming: &Renaming) -> Verdict {
-        // A static member inherits the stamp and the assignment of its predecessor, unless that was removed.
-        let is_new = !request.is_static() || self.has_moved(&request.group);
         self.0.retain(|it| {
             *it.group != *request.group || (it.state != State::Moved && *it.id != *request.member)
         });
         let mut member = Member::new(request, State::Current);
         let verdict = member.judge(request, renaming);
-        if is_new {
+        // A static member inherits the stamp and the assignment of its predecessor.
+        if !request.is_static() {
             self.remember(member);
         }
         verdict
@@ -147,8 +152,13 @@ impl Member {
     ) -> Self {
         let (old, topics) = match description {
             Description::Consumer { stamp, topics } => (stamp, topics),
-            // A producer would be rejected after every rejoin.
-            Description::Withheld if request.head.key != ApiKey::TXN_OFFSET_COMMIT => {
+            // A producer or a static member would be rejected after every rejoin.
+            Description::Withheld
+                if !matches!(
+                    request.head.key,
+                    ApiKey::TXN_OFFSET_COMMIT | ApiKey::SYNC_GROUP
+                ) =>
+            {
                 (Stamp::find(&request.member).map(|(_, stamp)| stamp), None)
             }
             _ => return Self::new(request, State::Absent),

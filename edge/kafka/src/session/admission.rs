@@ -129,10 +129,14 @@ impl Server {
                 let client = self
                     .pre_evaluate(authentication, &advertised.api, &access)
                     .await;
-                let response =
+                let (response, is_misrouted) =
                     api_versions_response(advertised, broker.node, &head, &client_info, client)
                         .await?;
                 self.send_response(downstream, response).await?;
+                // The Java client would keep such a connection to its coordinator, and never use it.
+                if is_misrouted {
+                    return Err(CloseReason::Replaced);
+                }
             }
             AuthStep::Respond(response) => self.send_response(downstream, response).await?,
             AuthStep::Authenticated { response, client } => {
@@ -266,21 +270,23 @@ impl ClientConnection {
     }
 }
 
-/// Responds to `ApiVersions`. Waits briefly if the cluster has not been reached yet.
+/// Responds to `ApiVersions`, and returns whether the client expects another cluster or broker.
+/// Waits briefly if the cluster has not been reached yet.
 async fn api_versions_response(
     advertised: &Arc<AdvertisedBrokers>,
     node: Option<i32>,
     head: &RequestHead,
     client_info: &ClientInfo,
     client: rewrite::ClientPolicy,
-) -> Result<Frame, CloseReason> {
+) -> Result<(Frame, bool), CloseReason> {
     let rewriter = Rewriter::new(client, Arc::clone(advertised) as Arc<_>);
     let broker_versions = advertised.api.cluster.api_versions(node).await;
     let broker_versions = broker_versions.ok_or(CloseReason::ClusterUnreachable)?;
     let allowed = |key| rewriter.versions(key);
     let is_delegated = advertised.api.access.is_delegated();
     let response = broker_versions.respond(head, client_info, allowed, node, is_delegated);
-    response.map_err(|_unreadable| CloseReason::Unreadable)
+    let response = response.map_err(|_unreadable| CloseReason::Unreadable)?;
+    Ok((response, broker_versions.is_misrouted(client_info, node)))
 }
 
 fn software(client_info: &ClientInfo) -> KafkaClient {

@@ -75,6 +75,14 @@ fn fill(body: &mut Struct, generation: i64) {
     });
 }
 
+fn error_code(response: &Struct) -> i64 {
+    let partition = response
+        .structs("Topics")
+        .flat_map(|it| it.structs("Partitions"))
+        .next();
+    partition.unwrap_or(response).int("ErrorCode").unwrap()
+}
+
 /// What a coordinator stores of a group with one member.
 #[derive(Clone, Default)]
 struct Group {
@@ -106,12 +114,7 @@ impl Group {
         };
         drop(client);
         assert!(edge.edge.drain());
-        let body = response_body(&frame, key, version).unwrap();
-        let partition = body
-            .structs("Topics")
-            .flat_map(|it| it.structs("Partitions"))
-            .next();
-        partition.unwrap_or(&body).int("ErrorCode").unwrap()
+        error_code(&response_body(&frame, key, version).unwrap())
     }
 
     async fn serve(&mut self, broker: &mut Broker) {
@@ -225,4 +228,34 @@ async fn a_member_that_cannot_be_described_is_not_forwarded() {
         };
         assert_eq!(group.send(&[("orders", "a")], CONSUMER, 1).await, expected);
     }
+}
+
+#[tokio::test]
+async fn a_fenced_member_cannot_commit_from_outside_and_rejoins_on_a_new_connection() {
+    let mut broker = Broker::start().await;
+    let edge = Edge::start(
+        &[mapped(&broker, &[("orders", "a")])],
+        None,
+        KafkaLimits::default(),
+    );
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
+    let member = async {
+        for ((key, version), generation) in [(HEARTBEAT, 1), (COMMIT, -1), (JOIN, 0)] {
+            client
+                .send(&request_frame(key, version, 1, |body| {
+                    fill(body, generation)
+                }))
+                .await;
+            let code = client
+                .receive()
+                .await
+                .map(|frame| error_code(&response_body(&frame, key, version).unwrap()));
+            assert_eq!(code, (key != JOIN.0).then_some(UNKNOWN_MEMBER_ID), "{key}");
+        }
+    };
+    let mut group = Group {
+        topic: "orders",
+        ..Group::default()
+    };
+    tokio::join!(member, group.serve(&mut broker));
 }

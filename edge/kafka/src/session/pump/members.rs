@@ -1,6 +1,6 @@
 //! Keeps the offsets of one log from being used in another; see [`crate::members`].
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use tidegate_edge_kafka_client::login::RoundTrip;
@@ -15,6 +15,9 @@ use crate::{
     members::{Coordinator, MemberRequest, Verdict},
     routes::KafkaApi,
 };
+
+/// Lets a client open its other connections, and finish its fetches, before a [`Verdict::Disconnect`].
+const DISCONNECT_DELAY: Duration = Duration::from_secs(1);
 
 impl Pump<'_> {
     /// Returns the request to forward for that of a group member; `None` if the edge has responded instead.
@@ -47,6 +50,10 @@ impl Pump<'_> {
                 let head =
                     RequestHead::read(&frame).map_err(|_unreadable| CloseReason::Unreadable)?;
                 return Ok(Some((head, frame)));
+            }
+            Verdict::Disconnect => {
+                tokio::time::sleep(DISCONNECT_DELAY).await;
+                return Err(CloseReason::Replaced);
             }
             Verdict::Retry(error) => error,
             Verdict::Fence => {
