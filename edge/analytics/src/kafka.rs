@@ -6,9 +6,17 @@ use tidegate_edge_core::{
 };
 use tidegate_proto::analytics::v1::{KafkaCounts, KafkaRecordCounts, KafkaRequestCounts};
 
-/// Returns the counts of requests, without records.
+/// Returns what rollout gates judge: the records, and the requests under the rules that are deployed now.
 #[must_use]
-pub fn kafka_requests(outcomes: &KafkaOutcomes) -> KafkaCounts {
+pub fn current_kafka_counts(usage: &KafkaUsage) -> KafkaCounts {
+    convert(&usage.current_requests, usage.records)
+}
+
+pub(crate) fn kafka_counts(usage: &KafkaUsage) -> KafkaCounts {
+    convert(&usage.requests, usage.records)
+}
+
+fn convert(outcomes: &KafkaOutcomes, records: [u64; 5]) -> KafkaCounts {
     let [produce, fetch] = [outcomes.produce, outcomes.fetch].map(|counts| {
         Some(KafkaRequestCounts {
             requests: counts.iter().sum(),
@@ -18,16 +26,10 @@ pub fn kafka_requests(outcomes: &KafkaOutcomes) -> KafkaCounts {
             abandoned: counts[Outcome::Abandoned as usize],
         })
     });
+    let [passed, changed, filtered, rejected, unreadable] = records;
     KafkaCounts {
         produce,
         fetch,
-        records: None,
-    }
-}
-
-pub(crate) fn kafka_counts(usage: &KafkaUsage) -> KafkaCounts {
-    let [passed, changed, filtered, rejected, unreadable] = usage.records;
-    KafkaCounts {
         records: Some(KafkaRecordCounts {
             passed,
             changed,
@@ -35,6 +37,5 @@ pub(crate) fn kafka_counts(usage: &KafkaUsage) -> KafkaCounts {
             rejected,
             unreadable,
         }),
-        ..kafka_requests(&usage.requests)
     }
 }

@@ -14,7 +14,7 @@ pub mod testing;
 mod tests;
 
 pub use self::{
-    kafka::kafka_requests,
+    kafka::current_kafka_counts,
     metrics::AnalyticsMetrics,
     outbox::{Outbox, OutboxSettings},
     rollups::measures_of,

@@ -21,7 +21,7 @@ const LARGE_INCREASE: f64 = 0.25;
 /// The smallest increase that counts: of failures, and of the classes that one client can cause.
 const FAILURE_INCREASE_MIN: f64 = 0.01;
 const CLIENT_INCREASE_MIN: f64 = 0.1;
-/// The share of failures, or of rejected Kafka requests, that is too high when nothing is known of the old version.
+/// The share of failures, rejected Kafka requests or unreadable records that is too high when nothing is known of the old version.
 const FAILURES_MAX_ALONE: f64 = 0.5;
 
 /// The traffic of some edges on the new version, and what it is compared with.
@@ -128,7 +128,9 @@ impl<'a> Comparison<'a> {
         if failures.is_some() || strategy.max_error_rate.is_none() || strategy.allow_client_errors {
             return failures;
         }
-        let of_clients = has_enough.then(|| self.client_classes()).flatten();
+        let of_clients = has_enough
+            .then(|| self.client_classes().or_else(|| self.unreadable_records()))
+            .flatten();
         of_clients.or_else(|| self.vanished(strategy.min_requests.into()))
     }
 
@@ -185,6 +187,23 @@ impl<'a> Comparison<'a> {
 .then(|| format!("{rejected} of {requests} {name} on the new version were rejected by the gateway"))
     }
 
+    /// Consumers move past records that a filter cannot read, although each of their requests succeeds.
+    fn unreadable_records(&self) -> Option<String> {
+        self.kind?;
+        let (unreadable, all) = unreadable_of(&self.new)?;
+        let new = Share::new(unreadable, all);
+        let mut old = self.baselines.iter().filter_map(unreadable_of).peekable();
+        let is_worse = match old.peek() {
+            Some(_) => old.all(|(count, total)| {
+                is_clearly_more(new, Share::new(count, total), CLIENT_INCREASE_MIN)
+            }),
+            None => new.evidence_above(FAILURES_MAX_ALONE) >= CLEAR,
+        };
+        is_worse.then(|| {
+            format!("{unreadable} of {all} Kafka records on the new version were unreadable")
+        })
+    }
+
     fn increase(
         &self,
         baselines: &[OutcomeCounts],
@@ -194,10 +213,7 @@ impl<'a> Comparison<'a> {
     ) -> Option<String> {
         let new = Share::new(class(&self.new), self.new.requests);
         let is_better = |old: &OutcomeCounts| {
-            let old = Share::new(class(old), old.requests);
-            let increase = new.ratio() - old.ratio();
-            increase >= old.ratio().clamp(increase_min, LARGE_INCREASE)
-                && new.evidence_against(old) >= CLEAR
+            is_clearly_more(new, Share::new(class(old), old.requests), increase_min)
         };
         let old = baselines
             .first()
@@ -268,6 +284,26 @@ impl<'a> Comparison<'a> {
     }
 }
 
+fn is_clearly_more(new: Share, old: Share, increase_min: f64) -> bool {
+    new.ratio() - old.ratio() >= old.ratio().clamp(increase_min, LARGE_INCREASE)
+        && new.evidence_against(old) >= CLEAR
+}
+
+/// Returns the number of unreadable Kafka records, and of all; `None` if steps have seen none.
+fn unreadable_of(counts: &OutcomeCounts) -> Option<(u64, u64)> {
+    let records = counts.kafka?.records?;
+    let others = [
+        records.passed,
+        records.changed,
+        records.filtered,
+        records.rejected,
+    ];
+    let all = others
+        .into_iter()
+        .fold(records.unreadable, u64::saturating_add);
+    (all > 0).then_some((records.unreadable, all))
+}
+
 fn of_kind(all: OutcomeCounts, kind: Option<KafkaRequest>) -> OutcomeCounts {
     let Some(own) = kind.map(|kind| kind.of(all.kafka)) else {
         return all;
@@ -279,6 +315,7 @@ fn of_kind(all: OutcomeCounts, kind: Option<KafkaRequest>) -> OutcomeCounts {
         rejected: own.rejected,
         client_errors: own.client_errors,
         abandoned: own.abandoned,
+        kafka: all.kafka,
         ..OutcomeCounts::default()
     }
 }

@@ -499,10 +499,24 @@ fn produce_requests_are_judged_apart_from_connections_and_fetches() {
         kafka: None,
         ..healthy
     };
+    let reading = |unreadable| {
+        let mut counts = healthy;
+        let records = counts
+            .kafka
+            .get_or_insert_default()
+            .records
+            .get_or_insert_default();
+        (records.passed, records.unreadable) = (200 - unreadable, unreadable);
+        counts
+    };
     let rejected = "400 of 400 produce requests on the new version were rejected";
     for (new, old, expected) in [
         (healthy, healthy, "Completed"),
         (denied, denied, "Completed"),
+        (reading(200), reading(200), "Completed"),
+        (reading(20), healthy, "Completed"),
+        (reading(200), healthy, "200 of 200 Kafka records"),
+        (reading(60), reading(0), "60 of 200 Kafka records"),
         (denied, healthy, rejected),
         (denied, older_edge, rejected),
         (

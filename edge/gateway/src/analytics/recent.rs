@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use tidegate_edge_analytics::kafka_requests;
+use tidegate_edge_analytics::current_kafka_counts;
 use tidegate_edge_core::analytics::Requests;
 use tidegate_proto::report::v1::OutcomeCounts;
 use tidegate_wire::analytics::{kafka, outcomes};
@@ -63,7 +63,7 @@ pub(super) fn add_outcomes(total: &mut OutcomeCounts, requests: &Requests) {
     if let Some(usage) = &requests.kafka {
         kafka::add(
             total.kafka.get_or_insert_default(),
-            kafka_requests(&usage.current_requests),
+            current_kafka_counts(usage),
         );
     }
 }

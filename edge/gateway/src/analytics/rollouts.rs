@@ -7,7 +7,7 @@ use std::{
     time::Instant,
 };
 
-use tidegate_edge_analytics::{kafka_requests, measures_of};
+use tidegate_edge_analytics::{current_kafka_counts, measures_of};
 use tidegate_edge_core::analytics::{Requests, Rollup};
 use tidegate_model::ObjectKind;
 use tidegate_proto::{
@@ -246,7 +246,7 @@ impl Counter {
         {
             kafka::add(
                 causes.entry(key.to_owned()).or_default(),
-                kafka_requests(&usage.current_requests),
+                current_kafka_counts(usage),
             );
         }
         let Requests {
