@@ -72,6 +72,7 @@ fn serialized_records_are_validated_and_filtered_and_survive_an_outage() -> anyh
     }
     let seen = serialize_records(&settings)?;
     assert_eq!(seen["other_subject"], json!(["INVALID_RECORD"]), "{seen:#}");
+    assert_eq!(seen["ordered"], json!([6, 7, 8, 9, 10, 11, 12]));
     for (pointer, expected) in [
         ("/written", json!([])),
         ("/consumed/skipping in outage", json!("")),

@@ -134,7 +134,10 @@ impl ContentProvider for HttpDocument {
     }
 
     fn ssl(&self) -> Option<&SslOptions> {
-        self.options.ssl.as_deref()
+        self.options
+            .ssl
+            .as_deref()
+            .filter(|_| self.url.scheme_str() == Some("https"))
     }
 
     fn fetch<'a>(

@@ -106,7 +106,7 @@ def topic_of(case):
 def written():
     settings = {"bootstrap.servers": SETTINGS["validating"]}
     admin = AdminClient(settings)
-    topics = [NewTopic(topic, 1) for topic in [*map(topic_of, CASES), name("mapped-foreign")]]
+    topics = [NewTopic(topic, 1) for topic in [*map(topic_of, CASES), name("mapped-foreign"), name("topic-ordered")]]
     for created in admin.create_topics(topics).values():
         created.result(TIMEOUT)
     producer = Producer(settings | {"enable.idempotence": True})
@@ -130,4 +130,21 @@ def consumed():
     return seen
 
 
-report(written, other_subject, consumed)
+def ordered():
+    """A new producer's first batch needs the unavailable registry, and its next ones do not. Returns their offsets."""
+    topic, offsets = name("topic-ordered"), []
+    settings = {"bootstrap.servers": SETTINGS["validating"], "enable.idempotence": True, "batch.num.messages": 1}
+    write(Producer(settings), topic, "topic", "json", "prefix")
+    serialize = AvroSerializer(CLIENT, '"bytes"', conf={"subject.name.strategy": STRATEGIES["topic"]})
+    first = serialize(b"hello", SerializationContext(topic, MessageField.VALUE))
+    control("PUT", "/outage")
+    producer = Producer(settings)
+    for value in [first, *(value for _, value in SENT[topic])]:
+        producer.produce(topic, value, on_delivery=lambda _, message: offsets.append(message.offset()))
+    producer.flush(4)
+    control("DELETE", "/outage")
+    producer.flush(TIMEOUT)
+    return offsets
+
+
+report(written, other_subject, consumed, ordered)

@@ -179,6 +179,7 @@ struct BatchLocation {
     broker_topic: Arc<str>,
     partition: i32,
     is_produced: bool,
+    high_watermark: Option<i64>,
 }
 
 impl BatchLocation {
@@ -191,6 +192,7 @@ impl BatchLocation {
                 .and_then(|index| index.try_into().ok())
                 .unwrap_or(-1),
             is_produced,
+            high_watermark: None,
         }
     }
 }
@@ -286,7 +288,10 @@ impl RecordSteps {
         if !self.inspects_fetched() || records.is_empty() {
             return false;
         }
-        let location = BatchLocation::new(topic, partition.int("PartitionIndex"), false);
+        let location = BatchLocation {
+            high_watermark: partition.int("HighWatermark"),
+            ..BatchLocation::new(topic, partition.int("PartitionIndex"), false)
+        };
         let mut rewritten = Collected::default();
         // A partial batch is useless to clients, but could leak unfiltered records.
         for chunk in chunks(&records).take_while(|chunk| !matches!(chunk, Ok(Chunk::Partial(_)))) {
@@ -381,6 +386,7 @@ fn apply(
         topic: Arc::clone(&location.topic),
         partition: location.partition,
         broker_topic: Arc::clone(&location.broker_topic),
+        high_watermark: location.high_watermark,
         ..KafkaRecord::default()
     };
     let mut rewriter: Option<BatchRewriter> = None;

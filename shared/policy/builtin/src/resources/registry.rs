@@ -3,7 +3,7 @@
 use http::Uri;
 use schemars::JsonSchema;
 use serde_json::Value;
-use tidegate_model::api::SslOptions;
+use tidegate_model::{Violation, api::SslOptions};
 use tidegate_policy::ConfigError;
 
 use super::{
@@ -55,6 +55,28 @@ pub struct ResourceKind {
 }
 
 impl ResourceKind {
+    /// Reports a trust or key store beside a URL without TLS, in the configuration at `path`.
+    pub(crate) fn unused_store(&self, configuration: &Value, path: &str) -> Option<Violation> {
+        let Ok(ResourceConfig::SchemaRegistry(config)) = (self.parse)(configuration) else {
+            return None;
+        };
+        let has_store = config
+            .ssl
+            .is_some_and(|ssl| ssl.trust_store.is_some() || ssl.key_store.is_some());
+        let is_plain = config
+            .registry_url
+            .trim()
+            .to_ascii_lowercase()
+            .starts_with("http:");
+        (has_store && is_plain).then(|| {
+            Violation::new(
+                format!("{path}.registryUrl"),
+                "an http URL",
+                "an https URL, because ssl has a store",
+            )
+        })
+    }
+
     /// Returns whether a configuration has TLS settings that edges of 0.2.0 would ignore.
     pub(crate) fn has_new_setting(&self, configuration: &Value) -> bool {
         let has_ssl = normalized(configuration)

@@ -117,3 +117,13 @@ fn names_are_unique() {
     names.dedup();
     assert_eq!(names.len(), count);
 }
+
+#[test]
+fn a_registry_with_a_store_needs_tls() {
+    let kind = find_resource("schema-registry-confluent").unwrap();
+    for (url, is_unused) in [("http://registry", true), ("https://registry", false)] {
+        let configuration =
+            json!({"registryUrl": url, "ssl": {"trustStore": {"type": "PEM", "path": "ca.pem"}}});
+        assert_eq!(kind.unused_store(&configuration, "").is_some(), is_unused);
+    }
+}

@@ -140,9 +140,14 @@ impl<S: RegisteredSchema> SchemaRegistry<S> {
         };
         let id = match (fetch.await, known) {
             (Ok(Version { id }), _)
-            | (Err(SchemaFetchError::Resource(_) | SchemaFetchError::Foreign(_)), Some((id, _))) => {
-                Ok(id)
-            }
+            | (
+                Err(
+                    SchemaFetchError::Resource(_)
+                    | SchemaFetchError::Foreign(_)
+                    | SchemaFetchError::UnknownPath,
+                ),
+                Some((id, _)),
+            ) => Ok(id),
             (Err(SchemaFetchError::Resource(ResourceError::Overloaded(shed))), None) => {
                 return Err(SchemaError::Shed(shed));
             }
@@ -206,6 +211,9 @@ pub(crate) enum SchemaFetchError {
     /// The response is of something else than a registry, such as a proxy in front of it.
     #[error("a response with {0} is not that of a schema registry")]
     Foreign(&'static str),
+    /// The registry's URL is wrong, or the registry lacks a part of the interface.
+    #[error("status 404: the registry has no such path")]
+    UnknownPath,
     /// The registry itself has responded that it lacks the schema, subject or version.
     #[error("the registry does not have it")]
     Missing,
@@ -217,7 +225,9 @@ impl SchemaFetchError {
         match self {
             Self::Resource(ResourceError::Overloaded(shed)) => SchemaError::Shed(shed),
             Self::Unusable(_) | Self::Missing => SchemaError::Permanent(cause),
-            Self::Resource(_) | Self::Foreign(_) => SchemaError::Temporary(cause),
+            Self::Resource(_) | Self::Foreign(_) | Self::UnknownPath => {
+                SchemaError::Temporary(cause)
+            }
         }
     }
 }
@@ -284,7 +294,14 @@ pub(crate) async fn fetch<S: RegisteredSchema>(
         SchemaId::Number(_) => format!("schemas/ids/{id}"),
         SchemaId::Guid(_) => format!("schemas/guids/{id}"),
     };
-    let response: SchemaResponse = get(provider, &path, services).await?;
+    let response: SchemaResponse = match (get(provider, &path, services).await, id) {
+        // If another path works, the URL is right and the registry has no GUIDs.
+        (Err(SchemaFetchError::UnknownPath), SchemaId::Guid(_)) => {
+            get::<Vec<String>>(provider, "schemas/types", services).await?;
+            return Err(SchemaFetchError::Missing);
+        }
+        (response, _) => response?,
+    };
     let others = referenced(provider, response.references, services).await?;
     let language = response.schema_type.as_deref();
     let schema =
@@ -307,10 +324,11 @@ pub(crate) async fn get<T: DeserializeOwned>(
             serde_json::from_slice(&body).map_err(|_other| SchemaFetchError::Foreign("status 2xx"))
         }
         Err(ResourceError::NotFound(body)) => Err(match serde_json::from_slice(&body) {
-            // The codes for a missing subject, version and schema. An unknown path has the code 404.
+            // The codes for a missing subject, version and schema.
             Ok(ErrorResponse {
                 error_code: 40401..=40403,
             }) => SchemaFetchError::Missing,
+            Ok(ErrorResponse { error_code: 404 }) => SchemaFetchError::UnknownPath,
             _ => SchemaFetchError::Foreign("status 404"),
         }),
         Err(error) => Err(error.into()),

@@ -25,11 +25,14 @@ pub fn undeployable(api: &Api) -> Vec<Violation> {
     for (index, resource) in resources.filter(|(_, resource)| resource.enabled) {
         let path = format!("resources[{index}].configuration");
         match find_resource(&resource.kind) {
-            Some(kind) => violations.extend(unknown_security_settings(
-                &resource.configuration,
-                &(kind.schema)(),
-                &path,
-            )),
+            Some(kind) => {
+                violations.extend(unknown_security_settings(
+                    &resource.configuration,
+                    &(kind.schema)(),
+                    &path,
+                ));
+                violations.extend(kind.unused_store(&resource.configuration, &path));
+            }
             None => violations.push(unusable_resource(resource, index)),
         }
     }

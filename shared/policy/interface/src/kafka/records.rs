@@ -19,6 +19,8 @@ pub struct KafkaRecord {
     pub partition: i32,
     /// Its offset; `None` while it is being produced.
     pub offset: Option<i64>,
+    /// The end of its partition when it was fetched.
+    pub high_watermark: Option<i64>,
     /// Its time in milliseconds since the Unix epoch.
     pub timestamp_ms: i64,
     /// Its key.

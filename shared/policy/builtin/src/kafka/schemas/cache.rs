@@ -156,7 +156,7 @@ impl RegistryCache {
         let _guard = self.fetch_lock.lock().await;
         let now_ms = || services.time_and_random.now_ms();
         let due = self.misses.lock().take_due(now_ms());
-        for query in due.into_iter().filter(|query| !self.contains(query)) {
+        for (query, stored) in due.into_iter().filter(|(query, _)| !self.contains(query)) {
             let (id, sent_ms) = (query.id, now_ms());
             let result = match self.fetch_one(&query, services).await {
                 Ok(()) if self.contains(&query) => Ok(()),
@@ -170,7 +170,7 @@ impl RegistryCache {
             };
             self.misses
                 .lock()
-                .record(query, result.clone(), sent_ms..now_ms());
+                .record(query, stored, result.clone(), sent_ms..now_ms());
             if let Err(DecodeError::Pending(error)) = result {
                 return self.report_outage(&error, api, services);
             }

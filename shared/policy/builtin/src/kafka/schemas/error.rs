@@ -6,10 +6,10 @@ pub(crate) enum DecodeError {
     /// The registry has not responded yet. Nothing may be decided about the record.
     #[error("{0}")]
     Pending(String),
-    /// The record does not follow a schema that it may use.
+    /// The record does not follow a schema that it may use, or exceeds a limit.
     #[error("{0}")]
     Invalid(String),
-    /// The record may be valid, but the edge cannot use its schema, or it exceeds a limit.
+    /// The record may be valid, but the edge cannot use its schema, or it has no JSON form.
     #[error("{0}")]
     Unusable(String),
 }

@@ -1,14 +1,14 @@
 //! The queries that a registry's cache cannot serve: which are due, and for which records a negative result holds.
 
 use std::{
-    collections::{BTreeSet, HashMap},
+    collections::{BTreeMap, HashMap},
     mem,
     ops::Range,
 };
 
 use tidegate_policy::KafkaRecord;
 
-use super::error::DecodeError;
+use super::{error::DecodeError, watermarks::Watermarks};
 use crate::support::schema_id::SchemaId;
 
 /// Maximum number of queued queries. Clients choose the IDs and the topics.
@@ -21,9 +21,9 @@ const REPLICATION_LAG_MS: u64 = 1_000;
 const RECHECK_MS: u64 = 200;
 /// A negative result confirms an earlier one of at most this age.
 const CONFIRMATION_MS: u64 = 60_000;
-/// How long a negative result holds for stored records that are older than it.
+/// How long a negative result holds for the records that were stored before its query.
 const STORED_TTL_MS: u64 = 10_000;
-/// How long it holds for other records, whose schema may just have been registered.
+/// How long it holds for produced records, whose schema may just have been registered.
 const RECENT_TTL_MS: u64 = 1_000;
 /// Backoff after the registry has failed.
 const BACKOFF_MS: u64 = 1_000;
@@ -56,6 +56,7 @@ struct Miss {
     since_ms: u64,
     /// When the query was last sent, and when it ended.
     queried_ms: Range<u64>,
+    stored: Watermarks,
 }
 
 impl Miss {
@@ -71,9 +72,11 @@ impl Miss {
             DecodeError::Pending(_) => false,
             DecodeError::Unusable(_) => age_ms < STORED_TTL_MS,
             DecodeError::Invalid(_) if !self.is_confirmed() => false,
+            DecodeError::Invalid(_) if record.offset.is_some() => {
+                self.stored.covers(record) && age_ms < STORED_TTL_MS
+            }
             // No query can be later than a timestamp in the future.
             DecodeError::Invalid(_) if is_newer => created_ms > now_ms && age_ms < RECENT_TTL_MS,
-            DecodeError::Invalid(_) if record.offset.is_some() => age_ms < STORED_TTL_MS,
             DecodeError::Invalid(_) => age_ms < RECENT_TTL_MS,
         }
     }
@@ -81,7 +84,7 @@ impl Miss {
 
 #[derive(Debug, Default)]
 pub(super) struct Misses {
-    queued: BTreeSet<Query>,
+    queued: BTreeMap<Query, Watermarks>,
     results: HashMap<Query, Miss>,
     /// The cause and time of the registry's failure, until it responds again.
     outage: Option<(String, u64)>,
@@ -108,7 +111,7 @@ impl Misses {
             miss.is_confirmed() || now_ms.abs_diff(miss.queried_ms.end) >= RECHECK_MS
         });
         if is_due && self.queued.len() < QUEUED_MAX {
-            self.queued.insert(query);
+            self.queued.entry(query).or_default().add(record);
         }
         DecodeError::Pending(cause)
     }
@@ -120,12 +123,12 @@ impl Misses {
     }
 
     /// Takes the queries that are due. The latest failures come last, so that they cannot block the others.
-    pub(super) fn take_due(&mut self, now_ms: u64) -> Vec<Query> {
+    pub(super) fn take_due(&mut self, now_ms: u64) -> Vec<(Query, Watermarks)> {
         if !self.has_due(now_ms) {
             return Vec::new();
         }
         let mut due = Vec::from_iter(mem::take(&mut self.queued));
-        due.sort_by_key(|query| self.results.get(query).map(|miss| miss.queried_ms.end));
+        due.sort_by_key(|(query, _)| self.results.get(query).map(|miss| miss.queried_ms.end));
         due
     }
 
@@ -136,6 +139,7 @@ impl Misses {
     pub(super) fn record(
         &mut self,
         query: Query,
+        mut stored: Watermarks,
         result: Result<(), DecodeError>,
         queried_ms: Range<u64>,
     ) {
@@ -154,6 +158,9 @@ impl Misses {
             self.results
                 .retain(|_, miss| Some(miss.queried_ms.end) != oldest);
         }
+        if let Some(earlier) = &earlier {
+            stored.merge(&earlier.stored);
+        }
         let since_ms = earlier.map_or(now_ms, |miss| miss.since_ms);
         self.results.insert(
             query,
@@ -161,6 +168,7 @@ impl Misses {
                 error,
                 since_ms,
                 queried_ms,
+                stored,
             },
         );
     }

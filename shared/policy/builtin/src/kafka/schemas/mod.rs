@@ -12,6 +12,7 @@ mod schema;
 mod subjects;
 #[cfg(test)]
 mod tests;
+mod watermarks;
 
 pub(crate) use error::DecodeError;
 pub(crate) use frame::Frame;

@@ -49,32 +49,20 @@ pub(crate) fn decoded(
     if let Some(known) = record.decoded.get(part, frame.source) {
         return Ok(Some(known));
     }
-    let id = frame.take_id()?;
-    if id.is_none() && part == KafkaPart::Value {
-        return Ok(None);
-    }
-    let mut registries = caches(connection)
-        .iter()
-        .filter(|cache| cache.provider.is_schema_registry());
-    let (first, second) = (registries.next(), registries.next());
-    if let (Some(id), Some(only), None) = (id, first, second) {
-        return only
-            .schema(id, record, connection)?
-            .decode(&frame)
-            .map(Some);
-    }
+    let error = match by_registry(&mut frame, connection) {
+        Ok(None) if part == KafkaPart::Key => None,
+        Err(error @ (DecodeError::Invalid(_) | DecodeError::Unusable(_))) => Some(error),
+        decided => return decided,
+    };
     let json = Content::from(frame.source.slice_ref(frame.data));
-    // An object or an array needs no schema. Binary data could pass for a number or a string.
-    let is_json =
-        || matches!(frame.data.first(), Some(b'{' | b'[')) && json.document().parsed().is_ok();
-    if id.is_some() && !is_json() {
-        let cause = match first {
-            None => "it names a schema, but the API has no schema registry",
-            Some(_) => {
-                "the API has several schema registries, and no earlier validation step has chosen one"
-            }
-        };
-        return Err(DecodeError::Unusable(cause.to_owned()));
+    // An object or an array needs no schema, and may have the header of the record that it was made from. Binary data
+    // could pass for a number or a string.
+    let is_json = || {
+        matches!(frame.data.trim_ascii_start().first(), Some(b'{' | b'['))
+            && json.document().parsed().is_ok()
+    };
+    if let Some(error) = error.filter(|_| !is_json()) {
+        return Err(error);
     }
     let decoding = KafkaDecoding {
         source: frame.source.clone(),
@@ -82,4 +70,28 @@ pub(crate) fn decoded(
         json,
     };
     Ok(Some(record.decoded.insert(part, decoding)))
+}
+
+/// Decodes data by the API's only registry; `None` if it has no schema ID.
+fn by_registry(
+    frame: &mut Frame<'_>,
+    connection: &KafkaConnection,
+) -> Result<Option<Rc<KafkaDecoding>>, DecodeError> {
+    let Some(id) = frame.take_id()? else {
+        return Ok(None);
+    };
+    let mut registries = caches(connection)
+        .iter()
+        .filter(|cache| cache.provider.is_schema_registry());
+    let cause = match (registries.next(), registries.next()) {
+        (Some(only), None) => {
+            return only
+                .schema(id, frame.record, connection)?
+                .decode(frame)
+                .map(Some);
+        }
+        (None, _) => "it names a schema, but the API has no schema registry",
+        _ => "the API has several schema registries, and no earlier validation step has chosen one",
+    };
+    Err(DecodeError::Unusable(cause.to_owned()))
 }

@@ -5,6 +5,7 @@ use std::{
     sync::atomic::{AtomicU64, Ordering},
 };
 
+use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::Bytes;
 use prost_reflect::{DynamicMessage, MessageDescriptor, SerializeOptions};
 use schemars::JsonSchema;
@@ -15,7 +16,7 @@ use tidegate_policy::{ConfigError, Content, KafkaDecoding, KafkaPart};
 use super::{error::DecodeError, frame::Frame};
 use crate::{
     support::{
-        avro::{self, DataError, JsonForm},
+        avro::{self, JsonForm},
         schema_registry::{Referenced, RegisteredSchema},
     },
     transformation::protobuf_json::{self, DATA_BYTES_MAX},
@@ -116,7 +117,11 @@ impl Schema {
     /// Decodes the data, and returns the first rule of a JSON Schema that it breaks. That text may name its fields.
     pub(crate) fn violation(&self, frame: &Frame<'_>) -> Result<Option<String>, DecodeError> {
         let Reader::Json { schema, .. } = &self.reader else {
-            return self.decode(frame).map(|_| None);
+            return match self.decode(frame) {
+                // Data without a JSON form still follows its schema.
+                Ok(_) | Err(DecodeError::Unusable(_)) => Ok(None),
+                Err(error) => Err(error),
+            };
         };
         let check = |content: &Content| match content.document().parsed() {
             Ok(json) => Ok(schema.first_error(json.root())),
@@ -132,15 +137,16 @@ impl Schema {
 }
 
 fn read_avro(schema: &avro::Schema, frame: &Frame<'_>) -> Result<Bytes, DecodeError> {
+    // Confluent's serializers write this one type without its length.
+    if !frame.is_plain && schema.name() == Some("bytes") {
+        return Ok(format!("\"{}\"", BASE64_STANDARD.encode(frame.data)).into());
+    }
     let mut json = String::new();
     // Without the tags of unions, an optional field has the same path in all formats.
     let written = schema.write_json(frame.data, JsonForm::Protobuf, &mut json);
     frame.record.decoded.charge(json.len());
     match written {
         Ok(()) => Ok(json.into()),
-        Err(limit @ (DataError::Depth | DataError::Size)) => {
-            Err(DecodeError::Unusable(limit.to_string()))
-        }
         Err(error) => Err(DecodeError::Invalid(error.to_string())),
     }
 }
@@ -148,7 +154,7 @@ fn read_avro(schema: &avro::Schema, frame: &Frame<'_>) -> Result<Bytes, DecodeEr
 fn read_protobuf(schema: &protobuf_json::Schema, frame: &Frame<'_>) -> Result<Bytes, DecodeError> {
     let (descriptor, data) = message(schema, frame)?;
     if data.len() > DATA_BYTES_MAX {
-        return Err(DecodeError::Unusable(format!(
+        return Err(DecodeError::Invalid(format!(
             "more than {DATA_BYTES_MAX} bytes"
         )));
     }
@@ -164,7 +170,7 @@ fn read_protobuf(schema: &protobuf_json::Schema, frame: &Frame<'_>) -> Result<By
     frame.record.decoded.charge(json.len());
     match written {
         Ok(()) => Ok(json.into()),
-        Err(limit) if limit.is_io() => Err(DecodeError::Unusable(limit.to_string())),
+        Err(limit) if limit.is_io() => Err(DecodeError::Invalid(limit.to_string())),
         Err(_) => Err(DecodeError::Unusable(
             "an Any or another well-known type has no JSON form".to_owned(),
         )),

@@ -7,12 +7,12 @@
 
 mod error;
 mod json_form;
+mod names;
 mod read;
 mod schema;
 #[cfg(test)]
 mod tests;
 mod write;
 
-pub(crate) use error::DataError;
 pub(crate) use json_form::JsonForm;
 pub(crate) use schema::Schema;

@@ -9,6 +9,8 @@ use apache_avro::schema::{
 use serde_json::{Value, json};
 use thiserror::Error;
 
+use super::names::allow_hyphens;
+
 /// Maximum schema size in bytes.
 const SOURCE_BYTES_MAX: usize = 256 * 1024;
 /// Bytes of a `duration`.
@@ -96,6 +98,7 @@ impl Schema {
         if text.len() > SOURCE_BYTES_MAX {
             return Err(SchemaError::TooLong);
         }
+        allow_hyphens();
         Self::build(&Parsed::parse_str(text).map_err(syntax)?)
     }
 
@@ -118,6 +121,7 @@ impl Schema {
         }
         // Later fields of a record may refer to types that earlier fields define.
         let all = json!({"type": "record", "name": "__linked", "fields": fields});
+        allow_hyphens();
         let mut schema = Self::build(&Parsed::parse(&all).map_err(syntax)?)?;
         if let Some(Node::Record { fields, .. }) = schema.nodes.get(schema.root)
             && let Some(last) = fields.last()

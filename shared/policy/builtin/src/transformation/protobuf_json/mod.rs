@@ -2,6 +2,7 @@
 
 mod bounded;
 mod config;
+mod known_imports;
 mod policy;
 mod schema;
 #[cfg(test)]

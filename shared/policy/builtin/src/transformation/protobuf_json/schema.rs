@@ -12,6 +12,7 @@ use serde_json::{Map, Value};
 use super::{
     bounded::{DATA_BYTES_MAX, RESULT_BYTES_MAX, write_json},
     config::JsonOptions,
+    known_imports,
 };
 use crate::support::schema_registry::{Referenced, RegisteredSchema, framed, unframed};
 
@@ -36,8 +37,13 @@ struct Sources(Vec<Referenced>);
 impl FileResolver for Sources {
     fn open_file(&self, name: &str) -> Result<File, protox::Error> {
         let file = self.0.iter().find(|file| file.name == name);
-        let file = file.ok_or_else(|| protox::Error::file_not_found(name))?;
-        File::from_source(name, &file.text)
+        let text = file
+            .map(|file| file.text.clone())
+            .or_else(|| known_imports::source(name));
+        File::from_source(
+            name,
+            &text.ok_or_else(|| protox::Error::file_not_found(name))?,
+        )
     }
 }
 

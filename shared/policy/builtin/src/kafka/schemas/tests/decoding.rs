@@ -3,7 +3,7 @@
 use serde_json::json;
 use tidegate_policy::{
     KafkaRecord,
-    KafkaVerdict::{Drop, Keep, Reject},
+    KafkaVerdict::{Drop, Keep},
 };
 
 use super::fixture::{Api, cause, plain, prefixed, with_headers};
@@ -134,6 +134,37 @@ fn without_a_single_registry_binary_data_needs_a_validation_step() {
 }
 
 #[test]
+fn a_filter_reads_plain_json_with_a_wrong_header() {
+    let api = Api::new();
+    api.register(2, "AVRO", AVRO, &[]);
+    let mut records = [2, 9, 9].map(|id| with_headers(id, &[], br#"{"unit_price": 7}"#));
+    records[2].headers[1].value = Some("malformed".into());
+    for mut record in records {
+        assert_eq!(api.retried(&api.filter(COSTS_7), &mut record), Keep);
+    }
+}
+
+#[test]
+fn unusual_records_of_serializers_are_valid() {
+    let api = Api::new();
+    api.register(1, "AVRO", r#""bytes""#, &[]);
+    api.register(2, "AVRO", &AVRO.replace("shop", "my-db.shop"), &[]);
+    let any = r#"syntax = "proto3"; import "google/protobuf/any.proto"; message A { google.protobuf.Any any = 1; }"#;
+    api.register(3, "PROTOBUF", any, &[]);
+    for mut record in [
+        prefixed(1, b"hello"),
+        prefixed(2, &[2, 14]),
+        prefixed(3, b"\0\x0a\x05\x0a\x03a/B"),
+    ] {
+        assert_eq!(
+            api.verdict(&api.validation(json!({})), &mut record),
+            Keep,
+            "{record:?}"
+        );
+    }
+}
+
+#[test]
 fn malformed_records_are_skipped_with_a_cause() {
     let api = Api::new();
     let mut short_header = orders(&api, 7, "any").remove(0);
@@ -154,7 +185,7 @@ fn malformed_records_are_skipped_with_a_cause() {
 }
 
 #[test]
-fn a_record_beyond_a_limit_is_charged_and_never_skipped() {
+fn a_record_beyond_a_limit_is_invalid_and_charged() {
     let api = Api::new();
     let name = "n".repeat(10_000);
     let item =
@@ -186,11 +217,8 @@ fn a_record_beyond_a_limit_is_charged_and_never_skipped() {
         ),
         (with_headers(2, &[0], &nested), "too deeply", 1),
     ] {
-        let verdict = api.verdict(&step, &mut record);
-        assert!(
-            matches!(&verdict, Reject(found) if found.contains(reason)),
-            "{verdict:?}"
-        );
+        assert_eq!(api.verdict(&step, &mut record), Drop);
+        assert!(cause(&record).contains(reason), "{}", cause(&record));
         assert!(record.decoded.cost() >= cost);
     }
 }

@@ -63,6 +63,7 @@ fn a_failing_id_does_not_block_others() {
 fn a_missing_schema_is_confirmed_and_queried_again_for_a_newer_record() {
     let api = Api::new();
     let (step, mut record) = (api.validation(json!({})), prefixed(7, b"{}"));
+    record.high_watermark = Some(50);
     assert_eq!(api.verdict(&step, &mut record), Undecided);
     assert_eq!(api.retried(&step, &mut record), Drop);
     assert_eq!(
@@ -70,7 +71,9 @@ fn a_missing_schema_is_confirmed_and_queried_again_for_a_newer_record() {
         ("there is no schema 7", 2)
     );
     api.register(7, "JSON", "{}", &[]);
-    record.timestamp_ms = api.advance(1);
+    record.offset = Some(49);
+    assert_eq!(step.apply(&mut record), Drop);
+    record.offset = Some(50);
     assert_eq!(api.verdict(&step, &mut record), Keep);
 }
 
@@ -126,4 +129,35 @@ fn a_batch_of_many_unknown_ids_is_decided_in_bounded_rounds() {
         api.advance(1000);
     }
     assert_eq!(skipped(), 600);
+}
+
+#[test]
+fn a_registry_without_guids_differs_from_a_wrong_url() {
+    let api = Api::new();
+    for path in [
+        "schemas/guids/abababab-abab-abab-abab-abab00000007",
+        "schemas/types",
+    ] {
+        api.respond(path, Err(NotFound(r#"{"error_code": 404}"#.into())));
+    }
+    let (step, mut record) = (api.validation(json!({})), with_headers(7, &[], b"{}"));
+    assert_eq!(api.retried(&step, &mut record), Undecided);
+    api.serve("schemas/types", &json!(["AVRO"]));
+    api.advance(1000);
+    assert_eq!(api.retried(&step, &mut record), Drop);
+}
+
+#[test]
+fn a_rejected_producer_can_register_its_schema_and_write_at_once() {
+    let api = Api::new();
+    let step = api.step(
+        "kafka-schema-validation",
+        &json!({"resourceName": "schemas"}),
+    );
+    let mut record = prefixed(7, b"{}");
+    record.offset = None;
+    assert!(matches!(api.retried(&step, &mut record), Reject(_)));
+    api.register(7, "JSON", "{}", &[]);
+    record.timestamp_ms = api.advance(1);
+    assert_eq!(api.verdict(&step, &mut record), Keep);
 }
