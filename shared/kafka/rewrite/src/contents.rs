@@ -49,14 +49,21 @@ impl RecordContext<'_> {
             let Some(topic) = element.as_struct_mut() else {
                 return true;
             };
+            let broker_key = TopicKey::of(topic);
             let Some(name) = self.name(topic) else {
                 // The ID has just been evicted, so its policies are unknown. The client will look
                 // it up again, and the gateway with it.
+                for partition in topic.structs("PartitionData") {
+                    self.history.gaps.add_rejected(
+                        &broker_key,
+                        partition,
+                        ResponseError::UnknownTopicId,
+                    );
+                }
                 rejections.reject(element, items, ResponseError::UnknownTopicId);
                 is_changed = true;
                 return false;
             };
-            let broker_key = TopicKey::of(topic);
             let mut topic_key = without_arrays(topic);
             let (partitions, inner) = (topic.get_mut("PartitionData"), items.inner());
             let (Some(Value::List(partitions)), Some(inner)) = (partitions, inner) else {
@@ -67,20 +74,9 @@ impl RecordContext<'_> {
                 let Some(partition) = element.as_struct_mut() else {
                     return true;
                 };
-                if self.history.is_out_of_order(&broker_key, partition) {
-                    rejected.reject_records(element, inner, &out_of_order());
-                    return false;
-                }
-                let (sent, budget) = (records_bytes(partition), self.budget.bytes);
                 let acks = acks.unwrap_or_default();
-                let produced = self
-                    .records
-                    .produce(&name, acks, partition, &mut self.budget);
-                match produced {
+                match self.produce_batch(&name, &broker_key, acks, partition, rewritten) {
                     Ok(changed) => {
-                        if changed {
-                            rewritten.add(&broker_key, partition, sent, budget - self.budget.bytes);
-                        }
                         is_changed |= changed;
                         true
                     }
@@ -101,6 +97,34 @@ impl RecordContext<'_> {
             !partitions.is_empty()
         });
         is_changed
+    }
+
+    /// Applies the steps to one partition, unless its batch would overtake another. Returns true if it changed.
+    fn produce_batch(
+        &mut self,
+        name: &TopicNames,
+        topic: &TopicKey,
+        acks: i16,
+        partition: &mut Struct,
+        rewritten: &mut RewrittenBatches,
+    ) -> Result<bool, RecordsRejection> {
+        let gaps = &self.history.gaps;
+        if let Some(error) = gaps.check(topic, partition) {
+            return Err(RecordsRejection::new(
+                error,
+                "an earlier batch was not stored",
+            ));
+        }
+        let (sent, budget) = (records_bytes(partition), self.budget.bytes);
+        let produced = self
+            .records
+            .produce(name, acks, partition, &mut self.budget);
+        match &produced {
+            Ok(true) => rewritten.add(topic, partition, sent, budget - self.budget.bytes),
+            Ok(false) => {}
+            Err(rejection) => gaps.add_rejected(topic, partition, rejection.error),
+        }
+        produced
     }
 
     /// Filters the records of a fetch response, which has broker-side names.
@@ -147,11 +171,4 @@ impl RecordContext<'_> {
 fn records_bytes(partition: &Struct) -> usize {
     let records = partition.get("Records").and_then(Value::as_bytes);
     records.map_or(0, bytes::Bytes::len)
-}
-
-fn out_of_order() -> RecordsRejection {
-    RecordsRejection::new(
-        ResponseError::OutOfOrderSequenceNumber,
-        "an earlier batch was too large",
-    )
 }

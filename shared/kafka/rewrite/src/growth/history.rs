@@ -1,38 +1,28 @@
 //! What the broker has done with the changed batches of one connection.
 
-use std::{cell::Cell, collections::BTreeMap};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{
-    ApiKey, ReadError, Struct, Value, correlation, response, response_body, typed::ResponseError,
+    ApiKey, ReadError, Value, correlation, response, response_body, typed::ResponseError,
 };
 
-use super::rewritten::{
-    BatchSize, PartitionKey, RewrittenBatches, Sequence, TopicKey, batch_of, error_of,
-    is_too_large, results,
+use super::{
+    gaps::SequenceGaps,
+    rewritten::{BatchSize, RewrittenBatches, TopicKey, error_of, is_too_large, results},
 };
 
-/// Maximum number of topics, and of partitions, that a connection remembers.
-const ENTRIES_MAX: usize = 256;
+/// Maximum number of topics that a connection remembers.
+const TOPICS_MAX: usize = 256;
 /// A larger batch is never assumed to fit, because the topic's codec may compress it worse than an earlier one.
 const ASSUMED_BYTES_MAX: usize = 256 * 1024;
-/// Enough for the four batches in flight behind a rejected one, however often steps evaluate them. There is a limit because
-/// the producer may close the gap on another connection.
-const GAP_REJECTIONS_MAX: u8 = 32;
 
 /// Sizes that the broker has accepted, and sequence numbers that it has not.
 #[derive(Debug, Default)]
 pub struct BatchHistory {
     accepted: BTreeMap<TopicKey, BatchSize>,
-    gaps: BTreeMap<PartitionKey, Gap>,
+    pub(crate) gaps: SequenceGaps,
     has_warned: bool,
-}
-
-/// A batch that was too large, and that its producer has not sent again.
-#[derive(Debug)]
-struct Gap {
-    at: Sequence,
-    rejections_left: Cell<u8>,
 }
 
 impl BatchHistory {
@@ -45,23 +35,6 @@ impl BatchHistory {
                     && batch.size.decompressed <= accepted.decompressed.min(ASSUMED_BYTES_MAX)
             })
         })
-    }
-
-    /// Returns true if a `PartitionData` element would be stored before an earlier batch of its producer. Brokers reject that
-    /// only if they already have a batch of that producer.
-    pub(crate) fn is_out_of_order(&self, topic: &TopicKey, partition: &Struct) -> bool {
-        let Some(gap) = self.gaps.get(&topic.partition(partition)) else {
-            return false;
-        };
-        let sequence = batch_of(partition).as_ref().and_then(Sequence::of);
-        let is_later = sequence.is_some_and(|sequence| sequence.is_after(gap.at));
-        let left = gap
-            .rejections_left
-            .get()
-            .checked_sub(1)
-            .filter(|_| is_later);
-        gap.rejections_left.set(left.unwrap_or(0));
-        left.is_some()
     }
 
     /// Learns from the final response to `batches`, and names the settings to change where one was too large. Returns the
@@ -84,7 +57,9 @@ impl BatchHistory {
             if batch.was_too_large || is_too_large(result) {
                 self.accepted.remove(&key.topic);
             } else if error_of(result).is_none() {
-                make_room(&mut self.accepted, &key.topic);
+                if self.accepted.len() >= TOPICS_MAX && !self.accepted.contains_key(&key.topic) {
+                    self.accepted.pop_first();
+                }
                 let accepted = self.accepted.entry(key.topic.clone()).or_default();
                 accepted.sent = accepted.sent.max(batch.size.sent);
                 accepted.decompressed = accepted.decompressed.max(batch.size.decompressed);
@@ -99,25 +74,12 @@ impl BatchHistory {
             result.set("ErrorMessage", Value::from(message.clone()));
             warning = Some(message);
             if let Some(at) = batch.sequence {
-                make_room(&mut self.gaps, &key);
-                self.gaps.insert(
-                    key,
-                    Gap {
-                        at,
-                        rejections_left: Cell::new(GAP_REJECTIONS_MAX),
-                    },
-                );
+                self.gaps.add(key, at, ResponseError::MessageTooLarge);
             }
         }
         if warning.is_some() {
             *frame = response(ApiKey::PRODUCE, version, correlation(frame)?, &body).content();
         }
         Ok(warning.filter(|_| !std::mem::replace(&mut self.has_warned, true)))
-    }
-}
-
-fn make_room<K: Ord, V>(map: &mut BTreeMap<K, V>, key: &K) {
-    if map.len() >= ENTRIES_MAX && !map.contains_key(key) {
-        map.pop_first();
     }
 }

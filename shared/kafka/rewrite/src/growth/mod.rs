@@ -5,6 +5,7 @@
 //! same records can be sent again in another form. To keep their order, later requests wait for such a [`Delivery`].
 
 mod delivery;
+mod gaps;
 mod history;
 mod oversized;
 mod rewritten;

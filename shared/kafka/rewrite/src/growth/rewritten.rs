@@ -54,9 +54,8 @@ pub(super) struct Sequence {
 }
 
 impl Sequence {
-    /// `None` for transactions too, which brokers track from their start.
     pub(super) fn of(batch: &Batch) -> Option<Self> {
-        (batch.is_idempotent() && !batch.is_transactional()).then(|| Self {
+        batch.is_idempotent().then(|| Self {
             producer: batch.producer_id(),
             epoch: batch.producer_epoch(),
             number: batch.sequence(),

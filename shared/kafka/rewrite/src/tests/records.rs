@@ -432,3 +432,40 @@ fn produced_records_share_the_outcome_of_their_batch_and_request() {
     budget.report.reject_all();
     assert_eq!(counts(&budget.report), [0, 0, 0, 11, 1]);
 }
+
+#[test]
+fn no_batch_overtakes_an_undecided_one() {
+    let step = Arc::new(UndecidedUntilReady::default());
+    let client = ClientPolicy {
+        publish: vec![Arc::clone(&step) as _],
+        ..ClientPolicy::default()
+    };
+    let mut rewriter = Rewriter::new(client, Arc::new(FakeCluster::default()));
+    let mut is_forwarded = |sequence| {
+        let (direction, key) = (Direction::Request, ApiKey::PRODUCE);
+        let mut request = message(
+            direction,
+            key,
+            12,
+            &json!({"Acks": -1, "TopicData": [{"Name": "orders"}]}),
+        );
+        let partition = partition(direction, key, &[batch(sequence, &["a"], false)]);
+        let topics = request.get_mut("TopicData").unwrap().as_list_mut().unwrap();
+        topics[0]
+            .as_struct_mut()
+            .unwrap()
+            .set("PartitionData", Value::List(vec![Value::Struct(partition)]));
+        loop {
+            match send(&mut rewriter, key, 12, &request) {
+                RequestAction::Undecided(_) => {}
+                action => return matches!(action, RequestAction::Forward { .. }),
+            }
+        }
+    };
+    assert!(!is_forwarded(0));
+    step.0.store(true, Ordering::Relaxed);
+    assert_eq!(
+        [1, 2, 0, 1, 2].map(is_forwarded),
+        [false, false, true, true, true]
+    );
+}
