@@ -44,6 +44,9 @@ fn an_invalid_dead_letter_fails_the_subscription_and_can_be_skipped() -> anyhow:
             "{name}: {cause}"
         );
         assert_eq!(subscription.get()?["consumerStatus"], "FAILURE");
+        if name == "called" {
+            assert_eq!(subscription.run("deliveries", &[])?[0]["outcome"], "failed");
+        }
         subscription.run("skip", &["--yes"])?;
         assert_eq!(callback.wait_for(&path, calls)?[calls - 1].body, "1");
     }

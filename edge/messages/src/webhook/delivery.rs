@@ -69,12 +69,17 @@ impl Deliverer<'_> {
         if self.options.qos == Qos::AtMostOnce && !Box::pin(receipt.acknowledge_first()).await {
             return Ok(());
         }
-        // The failed attempts count as errors.
-        match self.attempts(message, &receipt.position).await {
-            Ok(State::Dropped(reason)) => receipt.discard(reason, None, true),
+        let mut last_status = 0;
+        let result = self
+            .attempts(message, &receipt.position, &mut last_status)
+            .await;
+        // An attempt without a response, or with a 5xx, has already counted as an error.
+        let is_counted = !(1..500).contains(&last_status);
+        match result {
+            Ok(State::Dropped(reason)) => receipt.discard(reason, None, is_counted),
             Ok(state) => receipt.settle(state),
             Err(undelivered) => {
-                receipt.fail(DropReason::CallbackFailed, None, true);
+                receipt.fail(DropReason::CallbackFailed, None, is_counted);
                 return Err(undelivered);
             }
         }
@@ -86,15 +91,11 @@ impl Deliverer<'_> {
         &self,
         message: Box<Message>,
         position: &Position,
+        last_status: &mut u16,
     ) -> Result<State, Undelivered> {
         let (subscription, stop) = (&self.task.subscription, &self.task.stop);
         let id = headers::webhook_id(subscription.id.as_str(), &message, position);
-        let tracing = self.tracing.as_ref();
-        let mut spans = tracing
-            .map(|(tracer, redactor)| {
-                DeliverySpans::start(tracer, redactor, subscription, &id, &message)
-            })
-            .map(Box::new);
+        let mut spans = self.spans(&id, &message);
         let (first_ms, mut number, mut token_renewals) = (now_ms(), 0, 0);
         loop {
             if number > 0 {
@@ -106,6 +107,7 @@ impl Deliverer<'_> {
             let (attempt, error) = self
                 .attempt_within_share(&id, number, &message, spans.as_deref())
                 .await?;
+            *last_status = attempt.status;
             let Some(error) = error else {
                 self.record(attempt, AttemptOutcome::Delivered);
                 return Ok(State::Delivered);
@@ -133,8 +135,11 @@ impl Deliverer<'_> {
                     continue;
                 }
                 Decision::DeadLetter => {
-                    Box::pin(self.dead_letter(message, position, &attempt, first_ms)).await?;
-                    (AttemptOutcome::DeadLettered, Ok(State::DeadLettered))
+                    match Box::pin(self.dead_letter(message, position, &attempt, first_ms)).await {
+                        Ok(()) => (AttemptOutcome::DeadLettered, Ok(State::DeadLettered)),
+                        Err(Undelivered::Stopped) => return Err(Undelivered::Stopped),
+                        Err(failed) => (AttemptOutcome::Failed, Err(failed)),
+                    }
                 }
                 Decision::Skip => (
                     AttemptOutcome::Skipped,
@@ -154,6 +159,12 @@ impl Deliverer<'_> {
             self.record(attempt, outcome);
             return result;
         }
+    }
+
+    fn spans(&self, id: &str, message: &Message) -> Option<Box<DeliverySpans<'_>>> {
+        let (tracer, redactor) = self.tracing.as_ref()?;
+        let spans = DeliverySpans::start(tracer, redactor, &self.task.subscription, id, message);
+        Some(Box::new(spans))
     }
 
     /// Waits while the API has no connection to spare. The callback is not at fault, so that costs none of its retries.
