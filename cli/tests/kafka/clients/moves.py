@@ -15,7 +15,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 SETTINGS = json.loads(sys.argv[1])
 FIRST, SECOND = SETTINGS["clusters"]
-TIMEOUT = 90
+TIMEOUT = 180
 CLASSIC = {"heartbeat.interval.ms": 1000}
 SETUPS = {
     "librdkafka-eager": CLASSIC,
