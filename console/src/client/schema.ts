@@ -566,6 +566,7 @@ export const OBJECTS = {
     enabled: {"kind":"flag","default":true,"description":"Whether the step runs."},
     condition: {"kind":"text","description":"The step is skipped if this expression is false, or fails to evaluate."},
     messageCondition: {"kind":"text","description":"The same for each message."},
+    onExpressionError: {"kind":"choice","options":["default","fail"],"default":"default","description":"With `fail`, a record is rejected if the step or its `messageCondition` cannot read it. Otherwise the policy decides."},
   },
   sticky_session: {
     enabled: {"kind":"flag","default":true,"description":"Whether the edge sets and reads the cookie."},
