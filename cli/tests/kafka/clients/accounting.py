@@ -3,7 +3,6 @@
 import sys
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
-
 from librdkafka import CONNECTION, TIMEOUT, take
 from suite import SETTINGS, name
 

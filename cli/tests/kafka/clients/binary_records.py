@@ -1,7 +1,6 @@
 """Writes and reads records with binary keys, without a key, and without a value."""
 
 from confluent_kafka import Consumer, Producer, TopicPartition
-
 from suite import connection, name, report
 
 TIMEOUT = 30
