@@ -155,7 +155,7 @@ pub(super) async fn run(
             }
         }
     }
-    // The counts are final once the connection has ended.
+    // The record metrics are complete only after the connection has closed.
     drop(connection);
     until(|| has(&edge, r#"tidegate_edge_kafka_connections{api="orders"} 0"#)).await;
     match counted(&edge) {
