@@ -6,6 +6,7 @@ mod dead_letters;
 mod encryption;
 pub(crate) mod fixture;
 mod guards;
+mod health;
 mod leases;
 mod notifiers;
 mod positions;

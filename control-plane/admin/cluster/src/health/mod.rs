@@ -16,5 +16,6 @@ mod rules;
 mod service;
 #[cfg(test)]
 mod tests;
+mod webhooks;
 
 pub use self::{monitor::HealthMonitor, service::ApiHealthService};

@@ -2,7 +2,7 @@
 
 use tidegate_proto::admin::v1::{Health, HealthCause, HealthReason};
 
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Reason {
     pub health: Health,
     pub region: String,
@@ -56,6 +56,7 @@ fn summary(cause: HealthCause) -> &'static str {
         HealthCause::RequestsSlow => "requests are slow",
         HealthCause::RequestsShed => "requests are shed",
         HealthCause::TenantSplit => "a tenant is split between Kafka clusters",
+        HealthCause::WebhookFailed => "a webhook has failed",
         HealthCause::NoData => "data is missing",
         HealthCause::NoTraffic => "no recent traffic",
     }

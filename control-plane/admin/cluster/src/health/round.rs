@@ -16,6 +16,7 @@ use super::{
     index::{Api, HealthIndex},
     pool::{Pool, Pools},
     rules::{Observations, judge},
+    webhooks::FailedWebhooks,
 };
 
 /// The pause that each edge, and each API in its report, adds after a round. Reports then average about 5 MB a second at most.
@@ -66,6 +67,7 @@ impl Round {
             summary.seen.pools = pools.remove(environment.as_str()).unwrap_or_default();
             (summary.seen.is_partial, summary.seen.now_ms) = (is_partial, now_ms);
             (summary.seen.revision, summary.seen.pause) = (revision, pause);
+            summary.seen.webhooks = FailedWebhooks::of(state, environment)?.reasons();
             let apis: Vec<Arc<Api>> = HealthIndex::of(state, environment)?
                 .0
                 .values()

@@ -1,6 +1,6 @@
 //! The health of one API, as a pure function.
 
-use std::{cmp::Reverse, time::Duration};
+use std::{cmp::Reverse, collections::HashMap, time::Duration};
 
 use tidegate_proto::{
     admin::v1::{ApiHealth, Health, HealthCause, RegionCluster},
@@ -34,6 +34,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(20);
 pub(super) struct Observations {
     pub pools: Pools,
     pub certificates: Certificates,
+    /// The failed webhooks, by the ID of their API.
+    pub webhooks: HashMap<String, Vec<Reason>>,
     /// A node has not listed its edges.
     pub is_partial: bool,
     pub now_ms: u64,
@@ -107,6 +109,7 @@ fn judge_started(
     let certificates = seen.certificates.of(id, &deployment.hosts);
     let mut reasons = Vec::from_iter(certificates.iter().filter_map(|it| it.reason(seen.now_ms)));
     reasons.extend(kafka_clusters::split_tenants(clusters));
+    reasons.extend(seen.webhooks.get(id).into_iter().flatten().cloned());
     let gap = seen.gap(deployment);
     let (mut is_down, mut has_traffic) = (!(regions.is_empty() && gap.is_some()), false);
     let has_outage = regions.iter().any(|it| is_outage(&it.traffic(id)));

@@ -9,7 +9,9 @@ use tidegate_proto::{
         ActiveCluster, ApiFault, ApiReport, HealthReport, RecentTraffic, api_fault::Kind,
     },
 };
-use tidegate_state::{EnvironmentId, LiveRecord, TagSet};
+use tidegate_state::{
+    ApiId, EnvironmentId, LiveRecord, SubscriptionRecord, SubscriptionStatus, TagSet, WebhookRecord,
+};
 
 use super::{
     certificates::Certificate,
@@ -18,6 +20,7 @@ use super::{
     pool::Pool,
     round::pause_for,
     rules::{Observations, judge},
+    webhooks::FailedWebhooks,
 };
 
 const NOW_MS: u64 = 100_000_000;
@@ -397,4 +400,33 @@ fn kafka_clusters_are_summed_and_shown_only_with_details() {
     let counts = Vec::from_iter(clusters.iter().map(|it| (it.cluster_id.as_str(), it.edges)));
     assert_eq!(counts, [("1", 3)]);
     assert!(judge(&shop(), &seen, false).clusters.is_empty());
+}
+
+#[test]
+fn a_webhook_that_cannot_decrypt_degrades_its_api() {
+    use SubscriptionStatus::{Accepted, Closed};
+
+    let corrupt = "ENCRYPTION_INVALID_MESSAGE: message 7: corrupt";
+    let (mut failed, mut seen) = (FailedWebhooks::default(), observe([working("eu")]));
+    for (status, cause, expected) in [
+        (Accepted, corrupt, "Degraded /WebhookFailed"),
+        (Accepted, "", "Healthy"),
+        (Accepted, "status 500", "Healthy"),
+        (Closed, corrupt, "Healthy"),
+    ] {
+        let record = SubscriptionRecord {
+            api_id: ApiId::unchecked("shop"),
+            status: status.into(),
+            webhook: Some(Box::new(WebhookRecord {
+                failure_cause: cause.to_owned(),
+                ..WebhookRecord::default()
+            })),
+            ..SubscriptionRecord::default()
+        };
+        failed.set("s", Some(&record));
+        seen.webhooks = failed.reasons();
+        assert_eq!(outline(&shop(), &seen), expected, "{cause}");
+        let reasons = judge(&shop(), &seen, true).reasons;
+        assert!(reasons.iter().all(|it| it.message.ends_with(cause)));
+    }
 }

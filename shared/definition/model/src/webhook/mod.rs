@@ -15,3 +15,6 @@ pub use {
     object::{Lease, SealedSecret, WebhookObject},
     retry::RetryPolicy,
 };
+
+/// The error key of a message whose encryption is invalid. The cause of a webhook that fails at one starts with it.
+pub const ENCRYPTION_INVALID_MESSAGE: &str = "ENCRYPTION_INVALID_MESSAGE";

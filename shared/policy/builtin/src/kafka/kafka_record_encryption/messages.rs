@@ -1,14 +1,13 @@
 //! The step in a message API.
 
 use http::StatusCode;
+use tidegate_model::webhook::ENCRYPTION_INVALID_MESSAGE;
 use tidegate_policy::{
     AsyncPolicy, ENCRYPTION_KEY_UNAVAILABLE, Exchange, Failure, KeyError, Message, Outcome, Phase,
     Progress, Services,
 };
 
 use super::{envelope::DataKey, error::EncryptionError, keyring::Keyring, slot::Miss};
-
-const INVALID_MESSAGE: &str = "ENCRYPTION_INVALID_MESSAGE";
 
 #[derive(Debug)]
 pub(super) struct MessageEncryption(pub(super) Keyring);
@@ -64,7 +63,7 @@ impl AsyncPolicy for MessageEncryption {
 fn failure(error: &EncryptionError) -> Failure {
     let invalid = |status| {
         Failure::new(status)
-            .with_key(INVALID_MESSAGE)
+            .with_key(ENCRYPTION_INVALID_MESSAGE)
             .with_message("Invalid encryption of a message")
     };
     let failure = match error {
