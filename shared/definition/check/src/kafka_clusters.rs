@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use tidegate_model::{Api, Notice, NoticeCode, api::is_same_kafka_cluster};
+use tidegate_model::{
+    Api, Notice, NoticeCode,
+    api::{bootstrap_servers, is_same_kafka_cluster},
+};
 
 /// The most tenants, and the most groups of them, that a description names.
 const NAMED_MAX: usize = 10;
@@ -25,7 +28,7 @@ struct Cluster {
     values: Option<Value>,
 }
 
-/// A change that gives some tenants another cluster.
+/// A change that gives, or may give, some tenants another cluster.
 #[derive(Debug)]
 pub struct ClusterSwitch {
     /// The first one also has every tenant that neither version names.
@@ -36,8 +39,10 @@ pub struct ClusterSwitch {
 #[derive(Debug)]
 struct TenantGroup {
     tenants: BTreeSet<String>,
-    /// The names of the old and the new endpoint, if the cluster changes.
+    /// The names of the old and the new endpoint, if the cluster may change.
     change: Option<[String; 2]>,
+    /// Whether a bootstrap server stays, so that only the brokers can tell if it does.
+    keeps_server: bool,
 }
 
 impl KafkaClusters {
@@ -80,11 +85,24 @@ impl KafkaClusters {
         self.named.keys().map(String::as_str)
     }
 
-    /// Whether a tenant leaves the cluster that it has in `old`, even for none. `None` is one that no endpoint names.
+    /// Whether a tenant loses a server that it has in `old`, which may be the last one of its cluster. `None` is a tenant
+    /// that no endpoint names.
     #[must_use]
     pub fn moves_from(&self, old: &Self, tenant: Option<&str>) -> bool {
         let from = old.cluster(tenant);
-        from.is_some() && !is_same(from, self.cluster(tenant))
+        from.is_some_and(|from| {
+            self.cluster(tenant)
+                .is_none_or(|to| !to.has_servers_of(from))
+        })
+    }
+
+    /// Whether [`Self::moves_from`] holds for both versions and one tenant that still has an endpoint.
+    #[must_use]
+    pub fn moves_from_both(&self, one: &Self, other: &Self) -> bool {
+        let named = self.tenants().chain(one.tenants()).chain(other.tenants());
+        named.map(Some).chain([None]).any(|it| {
+            self.cluster(it).is_some() && self.moves_from(one, it) && self.moves_from(other, it)
+        })
     }
 
     /// Returns `None` unless a tenant has an endpoint in both versions, and their clusters may differ.
@@ -98,10 +116,11 @@ impl KafkaClusters {
             .map(String::as_str)
         {
             let (from, to) = (old.cluster(Some(tenant)), self.cluster(Some(tenant)));
-            match found
-                .iter_mut()
-                .find(|it| is_same(it.0, from) && is_same(it.1, to))
-            {
+            match found.iter_mut().find(|it| {
+                is_same(it.0, from)
+                    && is_same(it.1, to)
+                    && may_differ(it.0, it.1) == may_differ(from, to)
+            }) {
                 Some((.., tenants)) => {
                     tenants.insert(tenant.to_owned());
                 }
@@ -109,9 +128,10 @@ impl KafkaClusters {
             }
         }
         let groups = Vec::from_iter(found.into_iter().map(|(from, to, tenants)| {
-            let change = from.zip(to).filter(|_| !is_same(from, to));
+            let change = from.zip(to).filter(|_| may_differ(from, to));
             TenantGroup {
                 tenants,
+                keeps_server: is_same(from, to),
                 change: change.map(|(from, to)| [from.endpoint.clone(), to.endpoint.clone()]),
             }
         }));
@@ -145,6 +165,23 @@ pub(crate) fn check_order(api: &Api, notices: &mut Vec<Notice>) {
     }
 }
 
+impl Cluster {
+    fn has_servers_of(&self, other: &Self) -> bool {
+        let parse = |it: &Self| bootstrap_servers(&it.servers.to_ascii_lowercase());
+        match (parse(self), parse(other)) {
+            (Ok(own), Ok(theirs)) => theirs.iter().all(|server| own.contains(server)),
+            // Expressions.
+            _ => self.servers == other.servers && self.values == other.values,
+        }
+    }
+}
+
+/// A list can reach another cluster one server at a time, so every added or removed server counts.
+fn may_differ(one: Option<&Cluster>, other: Option<&Cluster>) -> bool {
+    one.zip(other)
+        .is_some_and(|(one, other)| !(one.has_servers_of(other) && other.has_servers_of(one)))
+}
+
 fn is_same(one: Option<&Cluster>, other: Option<&Cluster>) -> bool {
     match (one, other) {
         (Some(one), Some(other)) if one.values == other.values => {
@@ -156,7 +193,7 @@ fn is_same(one: Option<&Cluster>, other: Option<&Cluster>) -> bool {
 }
 
 impl ClusterSwitch {
-    /// Returns whether the cluster changes for `tenant`, which is empty for an edge without one.
+    /// Returns whether the cluster may change for `tenant`, which is empty for an edge without one.
     #[must_use]
     pub fn moves(&self, tenant: &str) -> bool {
         let named = self.groups.iter().find(|it| it.tenants.contains(tenant));
@@ -183,7 +220,7 @@ impl ClusterSwitch {
         unchanged.map(|(index, _)| index).collect()
     }
 
-    /// Says who moves, as in `for the tenant eu, from the endpoint main to standby`.
+    /// Says what the cluster does, as in `changes for the tenant eu, from the endpoint main to standby`.
     #[must_use]
     pub fn describe(&self) -> String {
         let changes = self.groups.iter().enumerate().filter_map(|(index, group)| {
@@ -197,9 +234,13 @@ impl ClusterSwitch {
                 1 => "all edges".to_owned(),
                 _ => join(named.chain(others), " and "),
             };
+            let verb = match group.keeps_server {
+                true => "may change",
+                false => "changes",
+            };
             Some(match from == to {
-                true => format!("for {who}, in the endpoint {to}"),
-                false => format!("for {who}, from the endpoint {from} to {to}"),
+                true => format!("{verb} for {who}, in the endpoint {to}"),
+                false => format!("{verb} for {who}, from the endpoint {from} to {to}"),
             })
         });
         join(changes, "; ").replace(char::is_control, " ")

@@ -70,7 +70,7 @@ impl TopicRoutes {
         }
     }
 
-    /// Returns the field whose change can move a topic. Lists with a common server are taken for one cluster.
+    /// Returns the field whose change can move a topic.
     #[must_use]
     pub fn change_from(&self, old: &Self) -> Option<&'static str> {
         if self.clusters.switch_from(&old.clusters).is_some() {

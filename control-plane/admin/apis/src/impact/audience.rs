@@ -137,7 +137,7 @@ fn summary(kind: FindingKind) -> &'static str {
         FindingKind::ProtectionChanged => "a protective step changes.",
         FindingKind::LimitTightens => "a limit tightens.",
         FindingKind::DependencyBreaks => "a dependency is no longer deployed.",
-        FindingKind::ClusterChanges => "the Kafka cluster changes.",
+        FindingKind::ClusterChanges => "the Kafka cluster may change.",
         FindingKind::EncryptionStarts => "records get a new encryption key.",
         FindingKind::Irreversible => "a plan or the API is removed.",
     }

@@ -19,7 +19,7 @@ use crate::{
 /// The most edges that a finding names.
 const NAMED_MAX: usize = 20;
 
-const CONSUMERS: &str = "Consumer groups rejoin at their committed offsets in the new cluster, or else follow \
+const CONSUMERS: &str = "In a switch, consumer groups rejoin at their committed offsets in the new cluster, or else follow \
                          auto.offset.reset. Stop consumers without a group first, or they skip or repeat records with no error. \
                          Restart transactional producers and share consumers. Records and offsets are not copied";
 const DISCONNECTED: &str = "disconnected edges keep the old Kafka cluster until they return";
@@ -71,7 +71,7 @@ fn report(
         return Ok(());
     };
     let mut clauses = vec![format!(
-        "the Kafka cluster changes {}. {CONSUMERS}",
+        "the Kafka cluster {}. {CONSUMERS}",
         change.switch.describe()
     )];
     for (clause, ids) in [

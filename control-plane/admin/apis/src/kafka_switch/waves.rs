@@ -36,7 +36,7 @@ pub(super) fn keep_tenants_whole(
         )),
         Some(Op::DeployAsset(op)) if op.is_candidate => Err(AdminError::precondition(
             ErrorCode::RolloutNotPossible,
-            "the dictionary changes the cluster of a Kafka API, and waves would split a tenant between two clusters: \
+            "the dictionary may change the cluster of a Kafka API, and waves would split a tenant between two clusters: \
              deploy it without --waves",
         )),
         Some(Op::Deploy(op)) if op.is_candidate => {
@@ -88,9 +88,9 @@ fn select_by_tenant(
         }
     }
     let message = match is_one_wave {
-        true => "the Kafka cluster changes for all edges alike, so they switch in one wave",
+        true => "the Kafka cluster may change for all edges alike, so they are in one wave",
         false => {
-            "a Kafka cluster changes, so each wave takes whole tenants, even beyond its region, tag or share"
+            "a Kafka cluster may change, so each wave takes whole tenants, even beyond its region, tag or share"
         }
     };
     let notice = Notice::new(NoticeCode::RolloutByTenant, "endpointGroups", message);

@@ -5,12 +5,15 @@ use std::{collections::BTreeSet, time::Duration};
 use prost::Message as _;
 use serde_json::{Value, json};
 use tidegate_control_admin_apis::apis::state_change;
-use tidegate_control_admin_cluster::tenants::apis_with_ignored_tenants;
-use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, lookup};
+use tidegate_control_admin_cluster::tenants::{SwitchOnOlderEdges, apis_with_ignored_tenants};
+use tidegate_control_admin_core::{
+    AdminError, Call, PendingWrite, PreparedWrite, WriteRule, lookup,
+};
 use tidegate_control_distribution::rollouts::{Rollout, TenantWaves};
 use tidegate_model::{SwitchTimes, edge_requirement};
 use tidegate_proto::{
     admin::v1::ApplyResult,
+    raft::v1::PeerEdge,
     sync::v1::{TenantSelector, Wave, Waves},
 };
 use tidegate_state::{
@@ -24,16 +27,16 @@ use super::{
     rules::assert_rejected,
 };
 
-/// Returns an API with endpoints such as `a=eu,us b`: the host of each, and its tenants.
+/// Returns an API with endpoints such as `a=eu,us b+c`: the hosts of each, and its tenants.
 fn orders(endpoints: &str) -> Value {
     let endpoints = Vec::from_iter(endpoints.split(' ').map(|text| {
         let (name, tenants) = text.split_once('=').unwrap_or((text, ""));
         let servers = match name {
             "read" => "{#dictionaries['d']['key']}".to_owned(),
-            host => format!("{host}.test:9092"),
+            hosts => format!("{}.test:9092", hosts.replace('+', ".test:9092,")),
         };
         let tenants = Vec::from_iter(tenants.split_terminator(','));
-        json!({"name": name, "type": "native-kafka", "tenants": tenants, "configuration": {"bootstrapServers": servers}})
+        json!({"name": name.replace('+', ""), "type": "native-kafka", "tenants": tenants, "configuration": {"bootstrapServers": servers}})
     }));
     let spec = json!({
         "type": "native", "apiVersion": "1",
@@ -96,6 +99,17 @@ fn the_impact_names_the_tenants_whose_cluster_changes() {
     for (old, new, expected) in [
         ("a", "a b", ""),
         ("a", "A", ""),
+        ("a+b", "b+a", ""),
+        (
+            "a",
+            "b+a",
+            "the Kafka cluster may change for all edges, from the endpoint a to ba",
+        ),
+        (
+            "b=eu b+a=us",
+            "b=eu,us",
+            "the Kafka cluster may change for the tenant us, from the endpoint ba to b",
+        ),
         ("a=eu", "a=eu b=us", ""),
         ("a b", "b a", "for all edges, from the endpoint a to b"),
         (
@@ -152,6 +166,9 @@ fn only_a_rollout_that_changes_a_cluster_selects_by_tenant() {
     };
     for (old, new, waves, tenants) in [
         ("a", "a b", 2, None),
+        ("a+b", "b+a", 2, None),
+        ("a", "b+a", 1, groups(&[], &[])),
+        ("b+a", "b", 1, groups(&[], &[])),
         ("a b", "b a", 1, groups(&[], &[])),
         (
             "a=eu b=us,ca",
@@ -393,4 +410,100 @@ fn ignored_tenants_count_from_the_next_deployment() {
     );
     assert_eq!(listed(&cluster), [""; 0]);
     assert!(edge_requirement::is_marked(&live_object(&cluster)));
+}
+
+#[test]
+fn a_switch_in_steps_is_published_when_the_former_server_goes() {
+    let mut cluster = Cluster::new();
+    for (endpoints, expected) in [("a", None), ("b+a", None), ("b", Some([Some(0); 3]))] {
+        cluster.deploy(ADMIN, &[orders(endpoints)]).unwrap();
+        assert_eq!(switch_times(&cluster), expected, "{endpoints}");
+    }
+}
+
+/// A connected edge of 0.2.0 with these sharding tags.
+struct OlderEdge(&'static [&'static str]);
+
+impl WriteRule for OlderEdge {
+    fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        let edge = PeerEdge {
+            environment: ENV.as_str().to_owned(),
+            tags: self.0.iter().map(|it| (*it).to_owned()).collect(),
+            ..PeerEdge::default()
+        };
+        SwitchOnOlderEdges::check(write.state, &write.prepared.ops, &[edge])
+    }
+}
+
+/// Deploys each version, and then connects the edge.
+fn with_older_edge(history: &[&str], edge: OlderEdge) -> Cluster {
+    let mut cluster = Cluster::new();
+    cluster
+        .deploy(ADMIN, &[dictionary("d", "a.test:9092")])
+        .unwrap();
+    for endpoints in history {
+        cluster.deploy(ADMIN, &[orders(endpoints)]).unwrap();
+    }
+    cluster.rules.rules.push(Box::new(edge));
+    cluster
+}
+
+#[test]
+fn an_older_edge_holds_up_only_a_switch_that_leaves_it_on_another_cluster() {
+    let entry = || dictionary("d", "b.test:9092");
+    for (history, next, is_rejected) in [
+        (["a", "a b"], orders("b a"), true),
+        (["a", "b+a c"], orders("b c"), true),
+        (["a", "read c"], entry(), true),
+        // It follows.
+        (["a", "a b"], orders("b"), false),
+        (["a", "read"], entry(), false),
+        (["read", "read c"], entry(), false),
+        // The others return to its cluster.
+        (["a", "b a"], orders("a b"), false),
+        // It has never served the API.
+        (["a c", "a b"], orders("b a"), false),
+        (["a c", "read c"], entry(), false),
+    ] {
+        let result = with_older_edge(&history, OlderEdge(&[])).deploy(ADMIN, &[next]);
+        match is_rejected {
+            true => assert_rejected(result, "would keep the old Kafka cluster"),
+            false => assert!(result.is_ok(), "{history:?}: {result:?}"),
+        }
+    }
+}
+
+#[test]
+fn an_older_edge_with_other_tags_holds_up_no_switch() {
+    let mut cluster = with_older_edge(&["a", "a b"], OlderEdge(&["other"]));
+    cluster.deploy(ADMIN, &[orders("b a")]).unwrap();
+}
+
+#[test]
+fn no_rollback_leaves_an_older_edge_on_another_cluster() {
+    let mut cluster = with_older_edge(&["a b"], OlderEdge(&[]));
+    let live = query::live(&cluster.state, ENV, "api", "orders").unwrap();
+    let mut object = live_object(&cluster);
+    object["deployment_number"] = json!(3);
+    cluster.deploy(ADMIN, &[orders("b")]).unwrap();
+    let rollback = Deploy {
+        environment: ENV.clone(),
+        api_id: ApiId::unchecked("orders"),
+        number: 3,
+        rollback_of: 1,
+        object: object.to_string().into(),
+        plan_tags: live.unwrap().value.plan_tags,
+        ..Deploy::default()
+    };
+    let edge = PeerEdge {
+        environment: ENV.as_str().to_owned(),
+        ..PeerEdge::default()
+    };
+    let result = SwitchOnOlderEdges::check(&cluster.state, &[rollback.into()], &[edge]);
+    assert!(result.is_err_and(|error| error.to_string().contains("would keep the old")));
+
+    // A failed gate cannot be rejected, so its rollout is.
+    let mut cluster = with_older_edge(&["a b"], OlderEdge(&[]));
+    cluster.deploy(ADMIN, &[strategy()]).unwrap();
+    assert_rejected(cluster.deploy(ADMIN, &[orders("b")]), "could not return");
 }
