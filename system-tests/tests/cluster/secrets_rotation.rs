@@ -358,6 +358,28 @@ fn a_backup_from_before_a_compromise_brings_back_neither_key_nor_ca() -> anyhow:
 }
 
 #[test]
+fn a_restore_with_an_old_key_file_warns_of_replaced_keys() -> anyhow::Result<()> {
+    let system = System::start(&TIDEGATE, &["--edges", "1", "--no-sample"])?;
+    let [backup, key, root_key, data] =
+        ["old.backup", "old.key", "control-1/root.key", "restored"].map(|it| path(&system, it));
+    system.ok(&["cluster", "backup", "--to", &backup])?;
+    system.ok(&["cluster", "export-key", &key])?;
+    system.ok(&["cluster", "rotate", "secrets"])?;
+    let restored = std::process::Command::new(&*TIDEGATE)
+        .args(["cluster", "restore", &backup, "--data-dir", &data])
+        .args(["--cluster-key", &key, "--root-key", &root_key])
+        .args(["--grpc", &format!("127.0.0.1:{}", free_port()?)])
+        .args(["--raft", &format!("127.0.0.1:{}", free_port()?)])
+        .output()?;
+    let warning = String::from_utf8_lossy(&restored.stderr);
+    ensure!(restored.status.success(), "{warning}");
+    for part in ["the original key and CA 1", "cluster rotate secrets"] {
+        ensure!(warning.contains(part), "{warning}");
+    }
+    Ok(())
+}
+
+#[test]
 fn the_timeout_ends_the_wait_for_a_rotation() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--edges", "1", "--no-sample"])?;
     let upstream = Upstream::start("hello")?;

@@ -15,7 +15,7 @@ pub(super) fn apply(
     state: &dyn StateReader,
     file: &ClusterFile,
     ops: &mut Vec<Op>,
-) -> anyhow::Result<Vec<&'static str>> {
+) -> anyhow::Result<Vec<String>> {
     let known = query::authorities(state)?;
     let added = missing(&known, &file.authorities);
     let all = known.iter().chain(added.iter().map(|op| &op.record));
@@ -29,16 +29,26 @@ pub(super) fn apply(
         file.compromise(),
         newest,
     )?;
-    let mut notes = Vec::new();
+    let mut notes = vec![outdated_file_warning(file.newest_key_id(), newest)];
     if record == before {
         return Ok(notes);
     }
     if query::feature_level(state)? < level::SECRETS_ROTATION {
-        notes.push(NOT_APPLIED);
+        notes.push(NOT_APPLIED.to_owned());
     } else {
-        notes.extend((record.active != before.active).then_some(ROTATED));
+        notes.extend((record.active != before.active).then(|| ROTATED.to_owned()));
         ops.push(PutSecrets { record }.into());
     }
-    notes.extend((file.compromise() > Compromise::of(&before)).then_some(COMPROMISED));
+    notes.extend((file.compromise() > Compromise::of(&before)).then(|| COMPROMISED.to_owned()));
     Ok(notes)
+}
+
+/// Nothing on this machine shows a rotation that is later than both the file and the data, so the operator must compare.
+fn outdated_file_warning(newest_key: Option<String>, authority: u64) -> String {
+    let key = newest_key.map_or_else(|| "the original key".to_owned(), |id| format!("key {id}"));
+    format!(
+        "warning: cluster.key and this data end with {key} and CA {authority}. If you rotated either later, the replaced keys \
+         are valid again. In that case restore with the newest cluster.key, or run `tidegate cluster rotate secrets` (with \
+         --compromised after a compromise) and `tidegate cluster rotate ca` before you open the network"
+    )
 }

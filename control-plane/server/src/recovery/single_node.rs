@@ -57,7 +57,7 @@ pub(super) struct RecoveredCluster {
     epoch: u64,
     revision: u64,
     left_behind: Vec<u64>,
-    notes: Vec<&'static str>,
+    notes: Vec<String>,
 }
 
 pub(super) fn print_summary(recovered: &RecoveredCluster, config: &Config) -> anyhow::Result<()> {
