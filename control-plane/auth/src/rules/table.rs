@@ -158,6 +158,7 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
             ("RotateSecrets", Write, Administrator),
             ("GetSecretsRotation", Read, MONITORING.user),
             ("ExportClusterKey", Write, Administrator),
+            ("ListExclusions", Read, MONITORING.user),
             ("AddMember", Write, Administrator),
             ("PromoteMember", Write, Administrator),
             ("DemoteMember", Write, Administrator),

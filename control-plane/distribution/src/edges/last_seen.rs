@@ -183,11 +183,12 @@ async fn prune(
     Ok(())
 }
 
-/// Returns whether an identity is disconnected and was last seen before `since_ms`.
+/// Returns whether an identity is disconnected and was last seen before `since_ms`. A revoked edge never is gone,
+/// because it may still run and wait for a token.
 fn is_gone(identity: &IdentityRecord, since_ms: u64, connected: &BTreeSet<String>) -> bool {
     let is_unseen = identity.seen_ms.is_none_or(|seen_ms| seen_ms < since_ms);
     let edge = identity.id.strip_prefix("edge/");
-    is_unseen && !edge.is_some_and(|name| connected.contains(name))
+    is_unseen && !edge.is_some_and(|name| connected.contains(name) || identity.revoked_ms.is_some())
 }
 
 async fn propose(consensus: &Consensus, op: impl Into<Op>) -> Result<(), ReadError> {
@@ -210,6 +211,16 @@ async fn propose(consensus: &Consensus, op: impl Into<Op>) -> Result<(), ReadErr
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_revocation_never_expires() {
+        let identity = IdentityRecord {
+            id: "edge/away".to_owned(),
+            revoked_ms: Some(1),
+            ..IdentityRecord::default()
+        };
+        assert!(!is_gone(&identity, 10, &BTreeSet::new()));
+    }
 
     #[test]
     fn connected_edge_is_never_gone() {

@@ -35,7 +35,7 @@ async fn put(context: &NodeContext) -> Result<bool, ReadError> {
         id: context.node_id,
         incarnation: Bytes::copy_from_slice(&context.incarnation),
         region: context.region.clone(),
-        is_removed: false,
+        ..NodeRecord::default()
     };
     let state = context.consensus.state();
     if query::node(&state, record.id)?.is_some_and(|known| known.value == record) {

@@ -1,5 +1,5 @@
 //! Finds the pods of removed nodes and revoked edges. They still mount the release's Secrets, so a new credential
-//! there would admit them again. Only the audit log has the times that tell them from replacements of the same name.
+//! there would admit them again. Their time of creation tells them from replacements of the same name.
 
 use anyhow::ensure;
 use k8s_openapi::{
@@ -7,10 +7,9 @@ use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 use kube::Api;
-use tidegate_model::{Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
-    AuditRecord, EdgeState, ListAuditRecordsRequest, ListEdgesRequest, Member,
-    audit_service_client::AuditServiceClient, edge_service_client::EdgeServiceClient,
+    ListExclusionsRequest, ListExclusionsResponse, Member, RemovedNode,
+    cluster_service_client::ClusterServiceClient,
 };
 
 use super::{arguments::SetupArguments, client::Admin, members::names_host};
@@ -26,19 +25,15 @@ pub(super) struct Excluded<'a> {
 impl Excluded<'_> {
     /// Fails while the pod or the claim of a removed node exists.
     pub(super) async fn check_nodes(&self, members: &[Member]) -> anyhow::Result<()> {
+        let removed = self.list().await?.nodes;
         for ordinal in 0..self.arguments.replicas {
             let host = self.arguments.host(ordinal);
             if members.iter().any(|it| names_host(&it.raft_address, &host)) {
                 continue;
             }
             let pod = format!("{}-{ordinal}", self.arguments.stateful_set());
-            for record in self
-                .records(Kind::Node, &[Verb::Removed, Verb::Replaced])
-                .await?
-            {
-                if names_host(&record.name, &host) {
-                    self.require_replaced(&pod, record.time_ms).await?;
-                }
+            if let Some(time_ms) = excluded_before(&removed, &host) {
+                self.require_replaced(&pod, time_ms).await?;
             }
         }
         Ok(())
@@ -47,49 +42,21 @@ impl Excluded<'_> {
     /// Fails while the pod or the claim of a revoked edge exists, unless an operator has let that edge join again.
     /// Returns the time of the last revocation whose name has not joined again, or 0.
     pub(super) async fn check_edges(&self) -> anyhow::Result<u64> {
-        let mut client =
-            EdgeServiceClient::new(self.admin.clone()).max_decoding_message_size(usize::MAX);
-        let mut admitted = client
-            .list_edges(ListEdgesRequest {})
-            .await?
-            .into_inner()
-            .edges;
-        admitted.retain(|edge| edge.state() != EdgeState::Revoked);
         let mut revoked_ms = 0;
-        for record in self.records(Kind::Identity, &[Verb::Revoked]).await? {
-            if let Some(name) = record.id.strip_prefix("edge/")
-                && let Some(pod) = edge_pod(self.arguments, name)
-                && admitted.iter().all(|edge| edge.id != name)
-            {
-                self.require_replaced(pod, record.time_ms).await?;
-                revoked_ms = record.time_ms.max(revoked_ms);
+        for edge in self.list().await?.edges {
+            if let Some(pod) = edge_pod(self.arguments, &edge.id) {
+                self.require_replaced(pod, edge.revoked_ms).await?;
+                revoked_ms = edge.revoked_ms.max(revoked_ms);
             }
         }
         Ok(revoked_ms)
     }
 
-    async fn records(&self, kind: Kind, verbs: &[Verb]) -> anyhow::Result<Vec<AuditRecord>> {
-        let mut audit = AuditServiceClient::new(self.admin.clone());
-        let mut request = ListAuditRecordsRequest {
-            organization: true,
-            events: verbs
-                .iter()
-                .map(|verb| AuditEvent::Of(kind, *verb).to_string())
-                .collect(),
-            ..ListAuditRecordsRequest::default()
-        };
-        let mut records = Vec::new();
-        loop {
-            let page = audit
-                .list_audit_records(request.clone())
-                .await?
-                .into_inner();
-            records.extend(page.records);
-            if page.next_page_token.is_empty() {
-                return Ok(records);
-            }
-            request.page_token = page.next_page_token;
-        }
+    async fn list(&self) -> anyhow::Result<ListExclusionsResponse> {
+        let mut cluster =
+            ClusterServiceClient::new(self.admin.clone()).max_decoding_message_size(usize::MAX);
+        let listed = cluster.list_exclusions(ListExclusionsRequest {}).await?;
+        Ok(listed.into_inner())
     }
 
     async fn require_replaced(&self, pod: &str, time_ms: u64) -> anyhow::Result<()> {
@@ -109,6 +76,19 @@ impl Excluded<'_> {
         );
         Ok(())
     }
+}
+
+/// Returns the time before which a pod or claim at `host` can be that of a removed node.
+fn excluded_before(removed: &[RemovedNode], host: &str) -> Option<u64> {
+    let times = removed.iter().filter_map(|node| {
+        if node.raft_address.is_empty() {
+            // It can be on any claim that existed in the second when it was added.
+            Some(node.added_ms + 1000)
+        } else {
+            names_host(&node.raft_address, host).then_some(node.removed_ms)
+        }
+    });
+    times.max()
 }
 
 /// Returns the pod of the edge `name`, if that can be of this release.
@@ -131,6 +111,23 @@ fn predates(object: &ObjectMeta, time_ms: u64) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_removed_node_without_an_address_can_be_in_any_older_pod() {
+        for (address, expected) in [
+            ("a.test:1", Some(9000)),
+            ("b.test:1", None),
+            ("", Some(3000)),
+        ] {
+            let node = RemovedNode {
+                id: 2,
+                raft_address: address.to_owned(),
+                added_ms: 2000,
+                removed_ms: 9000,
+            };
+            assert_eq!(excluded_before(&[node], "a.test"), expected, "{address}");
+        }
+    }
 
     #[test]
     fn only_an_earlier_pod_of_this_release_is_excluded() {

@@ -10,7 +10,8 @@ use rcgen::KeyPair;
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_proto::{
     admin::v1::{
-        CreateTokenRequest, DiagnoseRequest, RevokeEdgeRequest, Role, RotateAuthorityRequest,
+        CreateTokenRequest, DiagnoseRequest, ListExclusionsRequest, RevokeEdgeRequest, Role,
+        RotateAuthorityRequest,
     },
     join::v1::{JoinNodeRequest, JoinRequest, join_service_client::JoinServiceClient},
     sync::v1::{Hello, node_message::Kind},
@@ -447,4 +448,20 @@ async fn joining_node_gets_id_and_secrets() {
     assert_ne!(other.node_id, joined.node_id);
     let third = KeyPair::generate().unwrap();
     assert_rejected(join(&third).await, Code::FailedPrecondition);
+}
+
+#[tokio::test]
+async fn revoked_edges_are_listed_without_the_audit_log() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::start_with(directory.path(), &["--audit-retention", "0"]).unwrap();
+    let token = edge_token(&node, 2).await;
+    for name in ["a", "b"] {
+        Edge::join(&node, &token, name).await.unwrap();
+    }
+    revoke(&node, "b").await.unwrap();
+    let mut admin = node.admin().await.unwrap();
+    let listed = admin.cluster.list_exclusions(ListExclusionsRequest {});
+    let listed = listed.await.unwrap().into_inner();
+    assert!(listed.nodes.is_empty());
+    assert!(matches!(&listed.edges[..], [edge] if edge.id == "b" && edge.revoked_ms > 0));
 }

@@ -93,6 +93,7 @@ mod tests {
             incarnation: Bytes::from(vec![incarnation; INCARNATION_BYTES]),
             region: "eu".to_owned(),
             is_removed,
+            ..NodeRecord::default()
         };
         PutNode { record }.into()
     }

@@ -5,8 +5,8 @@ use crate::{
     level::{
         ASSET_ROLLOUTS, AUDIT, CERTIFICATES, CLOSED_PLANS, DOCUMENTS, DRAFT_CLOSINGS,
         ENVIRONMENT_DELETION, EXACT_QUOTA_MARKS, FALLBACKS, KEPT_ACTORS, MARK_GENERATIONS,
-        NODE_RECORDS, OWNERSHIP, QUOTAS, ROLLOUTS, SCRAM_KEYS, SECRETS_ROTATION, SEEN_IDENTITIES,
-        SWITCH_TIMES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
+        NODE_RECORDS, OWNERSHIP, QUOTAS, REMOVED_ADDRESSES, ROLLOUTS, SCRAM_KEYS, SECRETS_ROTATION,
+        SEEN_IDENTITIES, SWITCH_TIMES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
     },
     query,
     reader::StateReader,
@@ -73,6 +73,7 @@ pub fn required(op: &Op) -> u32 {
         | Op::RevokeIdentity(_)
         | Op::PutAuthority(_)
         | Op::PutSigningKey(_) => 1,
+        Op::PutNode(op) if !op.record.removed_address.is_empty() => REMOVED_ADDRESSES,
         Op::PutNode(_) | Op::CheckState(_) => NODE_RECORDS,
         Op::SeeIdentities(_) | Op::ForgetIdentities(_) => SEEN_IDENTITIES,
         Op::MarkQuotas(op) if op.marks.iter().any(|mark| mark.generation > 0) => MARK_GENERATIONS,

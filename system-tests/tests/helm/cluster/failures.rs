@@ -159,7 +159,8 @@ fn scaling_keeps_the_majority_and_a_single_node_creates_no_second_cluster() -> a
 #[ignore = "starts a Kubernetes cluster"]
 fn a_removed_or_revoked_pod_gets_no_new_bundle() -> anyhow::Result<()> {
     Operator::run(&[], |operator| {
-        operator.install("--set edge.persistence.enabled=true")?;
+        operator
+            .install("--set edge.persistence.enabled=true,control.settings.audit-retention=0s")?;
         operator.await_jobs()?;
         let bundle = |kind: &str| {
             operator.sh(&format!(

@@ -68,7 +68,7 @@ impl ClusterService {
             id: node.node_id,
             incarnation: node.incarnation.clone(),
             region: node.region.clone(),
-            is_removed: false,
+            ..NodeRecord::default()
         };
         let prepare = move |state: &dyn StateReader| {
             check_joinable(state, &node)?;
@@ -214,11 +214,17 @@ impl ClusterService {
         successor: Option<u64>,
     ) -> Result<(), AdminError> {
         let consensus = self.store.consensus();
+        let cluster_level = query::feature_level(&consensus.state())?;
         // An older cluster has no node records; its operators must avoid reusing IDs themselves.
-        if query::feature_level(&consensus.state())? >= level::NODE_RECORDS {
+        if cluster_level >= level::NODE_RECORDS {
+            let address = node.as_ref().map(|it| it.raft_address.clone());
             let record = NodeRecord {
                 id,
                 is_removed: true,
+                removed_address: address
+                    .clone()
+                    .filter(|_| cluster_level >= level::REMOVED_ADDRESSES)
+                    .unwrap_or_default(),
                 ..NodeRecord::default()
             };
             let (verb, ids) = match successor {
@@ -229,11 +235,7 @@ impl ClusterService {
                 event: AuditEvent::Of(Kind::Node, verb).to_string(),
                 kind: Kind::Node.to_string(),
                 id: ids,
-                // The setup job finds the node's pod by it.
-                name: node
-                    .as_ref()
-                    .map(|it| it.raft_address.clone())
-                    .unwrap_or_default(),
+                name: address.unwrap_or_default(),
                 ..AuditEntry::default()
             };
             let (settings, details) = (self.store.audit_settings(), serde_json::json!({}));

@@ -17,6 +17,7 @@ mod doctor_review;
 mod doctor_secrets;
 mod doctor_shedding;
 mod doctor_steps;
+mod exclusions;
 mod level;
 mod lost_nodes;
 mod members;

@@ -14,11 +14,12 @@ use tidegate_model::{ErrorCode, Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
     AddMemberRequest, BackupPart, BackupRequest, ClusterStatus, DiagnoseRequest, Diagnosis,
     ExportClusterKeyRequest, ExportClusterKeyResponse, GetSecretsRotationRequest, GetStatusRequest,
-    Member, MemberRequest, MembersResponse, PrepareSigningKeyRequest, PrepareSigningKeyResponse,
-    RaiseFeatureLevelRequest, RaiseFeatureLevelResponse, RepairMembersRequest,
-    ReplaceMemberRequest, RotateAuthorityRequest, RotateAuthorityResponse, RotateSecretsRequest,
-    RotateSigningKeyRequest, RotateSigningKeyResponse, SecretsRotation, TransferLeaderRequest,
-    TransferLeaderResponse, cluster_service_server,
+    ListExclusionsRequest, ListExclusionsResponse, Member, MemberRequest, MembersResponse,
+    PrepareSigningKeyRequest, PrepareSigningKeyResponse, RaiseFeatureLevelRequest,
+    RaiseFeatureLevelResponse, RepairMembersRequest, ReplaceMemberRequest, RotateAuthorityRequest,
+    RotateAuthorityResponse, RotateSecretsRequest, RotateSigningKeyRequest,
+    RotateSigningKeyResponse, SecretsRotation, TransferLeaderRequest, TransferLeaderResponse,
+    cluster_service_server,
 };
 use tidegate_state::{EnvironmentId, StateReader, query};
 use tidegate_view::SignedKeyset;
@@ -194,6 +195,14 @@ impl cluster_service_server::ClusterService for ClusterService {
         request: Request<GetSecretsRotationRequest>,
     ) -> Result<Response<SecretsRotation>, Status> {
         let (call, read) = (Call::of(&request)?, super::secrets_rotation::status);
+        Ok(Response::new(self.store.read(&call, read).await?))
+    }
+
+    async fn list_exclusions(
+        &self,
+        request: Request<ListExclusionsRequest>,
+    ) -> Result<Response<ListExclusionsResponse>, Status> {
+        let (call, read) = (Call::of(&request)?, super::exclusions::list);
         Ok(Response::new(self.store.read(&call, read).await?))
     }
 
