@@ -58,6 +58,7 @@ mod roles;
 mod rollouts;
 mod schema;
 mod score;
+mod setup_job;
 mod sources;
 mod status;
 mod subscription_entries;

@@ -11,10 +11,10 @@ use tidegate_proto::admin::v1::{
 use super::{
     idempotency::idempotency_key,
     kinds::{Kind, KindClient},
-    resources, token_recovery,
+    resources, setup_job, token_recovery,
 };
 use crate::{
-    args::{DeleteArgs, Format, Global, NewToken, Role, TokenCommand},
+    args::{DEFAULT_ENVIRONMENT, DeleteArgs, Format, Global, NewToken, Role, TokenCommand},
     connection,
     failure::Failure,
     output, private_file, render, timestamp,
@@ -116,6 +116,11 @@ async fn create(global: &Global, new: NewToken) -> Result<(), Failure> {
                 "warning: the token expires at {end}, the latest that your own token and the cluster allow"
             ));
         }
+    }
+    let has_limits =
+        !new.tags.is_empty() || !new.region.is_empty() || global.environment != DEFAULT_ENVIRONMENT;
+    if has_limits && matches!(new.role, Some(Role::Edge)) {
+        setup_job::warn_of_unlimited_edges(global).await;
     }
     if let Some(path) = &new.write {
         let secret = if joins {

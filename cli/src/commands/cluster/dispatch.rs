@@ -12,7 +12,7 @@ use tidegate_proto::admin::v1::{
 use super::{backup, formatting, older_nodes, outdated::older_edges, rotate, secrets};
 use crate::{
     args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
-    commands::dev,
+    commands::{dev, setup_job},
     connection,
     connection::Cluster,
     failure::Failure,
@@ -59,6 +59,7 @@ pub(in crate::commands) async fn run(
         ClusterCommand::Demote { node } => {
             let request = MemberRequest { node_id: node };
             print_voters(&cluster.demote_member(request).await?.into_inner());
+            setup_job::warn_of_voters(global).await;
             output::done(global.output, "node", &node.to_string(), "is a learner")
         }
         ClusterCommand::Replace { node, with } => {
@@ -149,10 +150,13 @@ async fn add(global: &Global, cluster: &mut Client, address: String) -> Result<(
         raft_address: address,
     };
     let member = cluster.add_member(request).await?.into_inner();
-    output::note(&format!(
-        "node {0} is a learner; to promote it: tidegate cluster promote {0}",
-        member.id
-    ));
+    if member.role == "learner" {
+        output::note(&format!(
+            "node {0} is a learner; to promote it: tidegate cluster promote {0}",
+            member.id
+        ));
+    }
+    setup_job::warn_of_voters(global).await;
     let row = formatting::member(&member);
     output::list(global.output, formatting::MEMBER_COLUMNS, vec![row])
 }

@@ -1,5 +1,6 @@
 //! Keeps a valid token or join bundle in a Secret.
 
+use anyhow::bail;
 use tidegate_control_auth::{Token, random_hex};
 use tidegate_identity::{JoinBundle, PeerKind};
 use tidegate_proto::admin::v1::{
@@ -54,12 +55,7 @@ impl Issuer<'_> {
     /// Replaces the credential in a Secret if it is missing, revoked, half used, or has outdated CAs or addresses.
     pub(super) async fn ensure(&self, name: &str, role: Role) -> anyhow::Result<()> {
         let mut secret = self.secrets.read(name).await?;
-        let mut tokens = TokenServiceClient::new(self.admin.clone());
-        let listed = tokens
-            .list_tokens(ListTokensRequest {})
-            .await?
-            .into_inner()
-            .tokens;
+        let listed = self.list().await?;
         let held = bundle(&secret, role);
         let (token, is_current) = match &held {
             Some(held) => (
@@ -71,27 +67,25 @@ impl Issuer<'_> {
                 secret.text(CA) == Some(self.ca_pem.trim()),
             ),
         };
-        let token = token.and_then(Token::parse);
-        let token = token.and_then(|token| listed.iter().find(|it| it.id == token.id()));
+        let token = token.and_then(|token| find(&listed, token));
         let is_current = is_current && token.is_some_and(|it| it.created_ms > self.revoked_ms);
         let (mut request, now) = (self.request(name, role)?, now_ms());
         if let Some(token) =
             token.filter(|it| is_current && it.name == request.name && !is_half_used(it, now))
         {
             for old in listed.iter().filter(|it| is_superseded(it, token, now)) {
-                let request = RevokeTokenRequest {
-                    id: old.id.clone(),
-                    idempotency_key: random_hex::<16>()?,
-                };
-                tokens.revoke_token(request).await?;
+                self.revoke(old).await?;
             }
             return Ok(());
         }
         // The limits of a bundle that was made by hand stay.
-        request.tags = keep_tags(&mut secret, token)?;
+        if role == Role::Edge {
+            request.tags = keep_tags(&mut secret, token)?;
+        }
         if let Some(held) = held {
             (request.environment, request.region) = (held.environment, held.region);
         }
+        let mut tokens = TokenServiceClient::new(self.admin.clone());
         let created = tokens.create_token(request).await?.into_inner();
         if let Some((key, _)) = bundle_key(role) {
             // In one write, so that no pod can bootstrap once another can join.
@@ -102,6 +96,51 @@ impl Issuer<'_> {
             secret.set(CA, self.ca_pem);
         }
         self.secrets.write(secret).await
+    }
+
+    /// Gives the edge bundle in the Secret `own` the limits of the one in `manual`. If they differ, it first awaits
+    /// `replace_edges`, and revokes the tokens of `own`.
+    pub(super) async fn adopt_limits(
+        &self,
+        own: &str,
+        manual: StoredSecret,
+        replace_edges: impl Future<Output = anyhow::Result<()>>,
+    ) -> anyhow::Result<()> {
+        let (mut secret, listed) = (self.secrets.read(own).await?, self.list().await?);
+        let limits = |secret: &StoredSecret| {
+            let held = bundle(secret, Role::Edge)?;
+            let tags = keep_tags(&mut secret.clone(), find(&listed, &held.token)).ok()?;
+            Some((held.environment, held.region, tags))
+        };
+        if limits(&secret) == limits(&manual) {
+            return Ok(());
+        }
+        replace_edges.await?;
+        let name = self.request(own, Role::Edge)?.name;
+        for token in listed
+            .iter()
+            .filter(|it| it.name == name && it.role() == Role::Edge)
+        {
+            self.revoke(token).await?;
+        }
+        secret.copy_values(manual);
+        self.secrets.write(secret).await
+    }
+
+    async fn list(&self) -> anyhow::Result<Vec<Listed>> {
+        let mut tokens = TokenServiceClient::new(self.admin.clone());
+        let listed = tokens.list_tokens(ListTokensRequest {}).await?;
+        Ok(listed.into_inner().tokens)
+    }
+
+    async fn revoke(&self, token: &Listed) -> anyhow::Result<()> {
+        let request = RevokeTokenRequest {
+            id: token.id.clone(),
+            idempotency_key: random_hex::<16>()?,
+        };
+        let mut tokens = TokenServiceClient::new(self.admin.clone());
+        tokens.revoke_token(request).await?;
+        Ok(())
     }
 
     fn request(&self, secret: &str, role: Role) -> anyhow::Result<CreateTokenRequest> {
@@ -125,16 +164,23 @@ impl Issuer<'_> {
     }
 }
 
+fn find<'a>(listed: &'a [Listed], secret: &str) -> Option<&'a Listed> {
+    let token = Token::parse(secret)?;
+    listed.iter().find(|it| it.id == token.id())
+}
+
 /// Returns the tags of the token in `secret`, and records them there, because a revoked token is no longer listed.
 fn keep_tags(secret: &mut StoredSecret, token: Option<&Listed>) -> anyhow::Result<Vec<String>> {
     let tags: Vec<String> = match (token, secret.remove(TAGS)) {
         (Some(token), _) => token.tags.clone(),
         (None, Some(recorded)) => serde_json::from_slice(&recorded)?,
+        (None, None) if secret.exists => bail!(
+            "the Secret {} has no valid token, so its limits are unknown; put a new bundle into its key {EDGE_BUNDLE}: tidegate token create --kind edge",
+            secret.name
+        ),
         (None, None) => Vec::new(),
     };
-    if !tags.is_empty() {
-        secret.set(TAGS, serde_json::to_vec(&tags)?);
-    }
+    secret.set(TAGS, serde_json::to_vec(&tags)?);
     Ok(tags)
 }
 
@@ -161,6 +207,16 @@ mod tests {
             created_ms,
             expires_ms: created_ms + 100,
             ..Listed::default()
+        }
+    }
+
+    #[test]
+    fn a_bundle_with_unknown_tags_is_not_renewed() {
+        let mut secret = StoredSecret::absent("edge");
+        secret.exists = true;
+        keep_tags(&mut secret, None).unwrap_err();
+        for listed in [Some(&token("a", "edge", 0)), None] {
+            assert!(keep_tags(&mut secret, listed).unwrap().is_empty());
         }
     }
 

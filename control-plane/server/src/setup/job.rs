@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use anyhow::{Context as _, anyhow, ensure};
 use k8s_openapi::api::{
-    apps::v1::StatefulSet,
+    apps::v1::{Deployment, StatefulSet},
     core::v1::{PersistentVolumeClaim, Pod, Secret},
 };
 use kube::{Api, Client};
@@ -20,7 +20,7 @@ use super::{
     credentials::{Issuer, bundle},
     excluded::Excluded,
     first_keys, members,
-    pods::refresh_volumes,
+    pods::{refresh_volumes, replace_edges},
     secrets::{CA, ROOT_KEY, Secrets as _, TOKEN},
 };
 use crate::{bootstrap, ports};
@@ -37,6 +37,7 @@ struct Job {
     arguments: SetupArguments,
     secrets: Api<Secret>,
     stateful_sets: Api<StatefulSet>,
+    deployments: Api<Deployment>,
     pod_api: Api<Pod>,
     claims: Api<PersistentVolumeClaim>,
     /// The gRPC addresses of the pods.
@@ -52,6 +53,7 @@ pub(crate) async fn run(arguments: SetupArguments) -> anyhow::Result<()> {
     let job = Job {
         pods: arguments.pod_addresses(client.default_namespace()),
         secrets: Api::default_namespaced(client.clone()),
+        deployments: Api::default_namespaced(client.clone()),
         pod_api: Api::default_namespaced(client.clone()),
         claims: Api::default_namespaced(client.clone()),
         stateful_sets: Api::default_namespaced(client),
@@ -170,12 +172,16 @@ impl Job {
             && (formed.is_ok() || secrets.read(secret).await?.exists)
         {
             issuer.revoked_ms = Box::pin(excluded.check_edges()).await?;
-            issuer.ensure(secret, Role::Edge).await?;
             // Edges prefer this one.
             let manual = arguments.manual_secret("edge");
             if secrets.read(&manual).await?.exists {
                 issuer.ensure(&manual, Role::Edge).await?;
+                let manual = secrets.read(&manual).await?;
+                let version = manual.version().to_owned();
+                let replace = Box::pin(replace_edges(&self.deployments, arguments, version));
+                Box::pin(issuer.adopt_limits(secret, manual, replace)).await?;
             }
+            issuer.ensure(secret, Role::Edge).await?;
         }
         formed
     }

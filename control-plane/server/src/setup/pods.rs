@@ -1,9 +1,9 @@
-//! Gets a changed Secret into the nodes' pods without delay.
+//! Gets a changed Secret into the pods without delay.
 //!
 //! A kubelet refreshes the volumes of an unchanged pod only every 60 to 90 seconds. A new cluster needs two refreshes,
 //! which would take most of the time that `helm install --wait` allows.
 
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::{apps::v1::Deployment, core::v1::Pod};
 use kube::{
     Api,
     api::{Patch, PatchParams},
@@ -34,4 +34,27 @@ pub(super) async fn refresh_volumes(
         }
     }
     Ok(version)
+}
+
+/// Starts a rolling replacement of the edges, once for each `version` of their Secret. An edge keeps the limits of the
+/// bundle with which it has joined.
+pub(super) async fn replace_edges(
+    deployments: &Api<Deployment>,
+    arguments: &SetupArguments,
+    version: String,
+) -> anyhow::Result<()> {
+    let name = format!("{}-edge", arguments.name);
+    if deployments.get_metadata_opt(&name).await?.is_none() {
+        tracing::warn!(
+            "edges with volumes keep the limits of their first bundle: revoke them, and delete their pods and claims"
+        );
+        return Ok(());
+    }
+    let metadata = serde_json::json!({"annotations": { VERSION_ANNOTATION: version }});
+    let patch = Patch::Merge(serde_json::json!({"spec": {"template": {"metadata": metadata}}}));
+    deployments
+        .patch(&name, &PatchParams::default(), &patch)
+        .await?;
+    tracing::warn!("replacing the edges, because their bundle has new limits");
+    Ok(())
 }

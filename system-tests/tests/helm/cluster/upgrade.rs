@@ -72,6 +72,38 @@ fn a_script_for_the_released_chart_works_beside_the_setup_job() -> anyhow::Resul
     })
 }
 
+#[test]
+#[ignore = "starts a Kubernetes cluster"]
+fn manual_steps_after_the_job_get_their_limits_and_warnings() -> anyhow::Result<()> {
+    Operator::run(&[], |operator| {
+        operator.install("")?;
+        operator.await_jobs()?;
+        let warnings = operator.sh(
+            "tidegate cluster add tidegate-control-2.tidegate-control.tidegate.svc:7401 2>&1
+             tidegate token create --kind edge --region limited --uses 100 2>&1 > edge.join",
+        )?;
+        for remedy in ["control.voters", "--from=cronjob/tidegate-setup"] {
+            ensure!(warnings.contains(remedy), "{warnings}");
+        }
+        let unlimited = operator.sh(
+            r#"tidegate get tokens -o json | jq -j '.[] | select(.name | startswith("tidegate-setup-edge")) | .id'"#,
+        )?;
+        operator.under_traffic(|| {
+            operator.sh(
+                "kubectl create secret generic tidegate-edge --from-file=edge.join
+                 kubectl create job setup-now --from=cronjob/tidegate-setup",
+            )?;
+            operator.await_jobs()?;
+            operator.await_healthy().map(drop)
+        })?;
+        let edges = operator.sh("tidegate edges -o json | jq -r '.[].region'")?;
+        assert_eq!(edges.matches("limited").count(), 2, "{edges}");
+        let tokens = operator.sh("tidegate get tokens -o json")?;
+        ensure!(!tokens.contains(&unlimited), "{tokens}");
+        Ok(())
+    })
+}
+
 fn upgrade(operator: &Operator<'_>) -> anyhow::Result<()> {
     operator.sh(&format!("helm upgrade tidegate {CHART} --reuse-values --set image.tag={NEXT_TAG} --wait --wait-for-jobs"))?;
     operator.await_healthy()?;

@@ -40,6 +40,11 @@ rules:
     resources: [statefulsets]
     resourceNames: [{{ $name }}-control]
     verbs: [get]
+  # To replace the edges that joined before the operator's bundle with limits existed.
+  - apiGroups: [apps]
+    resources: [deployments]
+    resourceNames: [{{ $name }}-edge]
+    verbs: [get, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
