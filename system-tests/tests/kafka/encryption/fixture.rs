@@ -82,12 +82,17 @@ pub(crate) fn is_encrypted((_, value, headers): &Record, version: u32) -> bool {
         && value.as_ref().is_some_and(|value| value.contains(&wrapped))
 }
 
+/// Returns a name that no other test uses on the shared broker, and no repetition of this one.
+pub(crate) fn topic_name(suffix: &str) -> String {
+    format!("encrypted-{}-{suffix}", std::process::id())
+}
+
 /// A topic of the shared broker, with one partition.
 pub(crate) struct Topic(pub(crate) String);
 
 impl Topic {
     pub(super) fn create(name: &str, config: &Value) -> anyhow::Result<Self> {
-        let topic = Self(format!("encrypted-{name}"));
+        let topic = Self(topic_name(name));
         topic.run("create", &broker()?, &json!([config]))?;
         Ok(topic)
     }

@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use serde_json::json;
 use tidegate_testkit::Vault;
 
-use super::fixture::broker;
+use super::fixture::{broker, topic_name};
 use crate::{
     kafka::gateway::Gateway,
     manual::{
@@ -38,7 +38,9 @@ fn records_are_encrypted_as_written() -> anyhow::Result<()> {
     )?;
     let gateway = Gateway::launch(&["--edge-config", &settings_file], &[])?;
     let (address, edge, broker) = (vault.address(), gateway.plain(9092).servers, broker()?);
+    let topic = topic_name("card-orders");
     let replacements = [
+        ("card-orders", topic.as_str()),
         ("$VAULT_TOKEN", vault.root_token()),
         (VAULT, address.as_str()),
         ("127.0.0.1:9092", edge.as_str()),

@@ -6,7 +6,7 @@ use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
 use tidegate_testkit::{TEST_TIMEOUT, eventually, http, kafka::NativeApi};
 
-use super::fixture::{Keys, Topic, api, is_encrypted, record, short_lived};
+use super::fixture::{Keys, Topic, api, is_encrypted, record, short_lived, topic_name};
 use crate::{
     kafka::{clients::write_steadily, gateway::Gateway, login_client::LineProcess},
     secrets::fixture::deploy,
@@ -29,7 +29,7 @@ fn a_rotation_and_an_outage_under_traffic_store_no_plaintext_and_skip_nothing() 
     let keys = Keys::start()?;
     let (gateway, edge) = keys.serve(&short_lived("orders"))?;
     let topic = Topic::create("steady", &json!({}))?;
-    let mut producer = LineProcess::new(write_steadily(&gateway.plain(9092), "encrypted-")?)?;
+    let mut producer = LineProcess::new(write_steadily(&gateway.plain(9092), &topic_name(""))?)?;
     producer.await_new_line()?;
 
     keys.vault
