@@ -242,3 +242,32 @@ async fn a_group_that_lets_clients_avoid_masking_never_runs() {
         edge.deploy_with(&apis, names(None));
     }
 }
+
+#[tokio::test]
+async fn a_masking_group_cannot_depend_on_the_clients_name_for_a_renamed_topic() {
+    let broker = Broker::start().await;
+    let edge = Edge::start(&[], None, KafkaLimits::default());
+    for conditional in 0..2 {
+        let mut steps = [
+            json!({"policy": "kafka-data-masking", "configuration": {"policies": [{"fields": ["a"]}]}}),
+            json!({"policy": "shared-policy-group-policy", "configuration": {"sharedPolicyGroupId": "masks"}}),
+        ];
+        steps[conditional]["messageCondition"] = json!("{#message.topic == 'blue.orders'}");
+        let [inner, outer] = steps;
+        let shared = SharedObjects {
+            groups: vec![Arc::new(SharedPolicyGroupObject {
+                id: "masks".to_owned(),
+                definition: json!({"name": "Masks", "apiType": "native", "phase": "subscribe", "steps": [inner]}),
+                deployment_number: 1,
+            })],
+            ..SharedObjects::default()
+        };
+        let mut definition = open_api("orders", broker.address);
+        definition["flows"] = json!([{
+            "interact": [{"policy": "kafka-tenancy", "configuration": {"tenant": "blue"}}],
+            "subscribe": [outer],
+        }]);
+        let rejections = edge.try_deploy(&[definition], shared).concat();
+        assert!(rejections.contains("#message.brokerTopic"), "{rejections}");
+    }
+}

@@ -278,6 +278,42 @@ fn protected_topics_that_have_other_names_cannot_be_deployed() {
     }
 }
 
+#[test]
+fn a_protective_step_cannot_depend_on_the_clients_name_for_a_renamed_topic() {
+    let mappings = json!({"mappings": [{"client": "alias", "broker": "orders"}]});
+    let renames =
+        json!({"interact": [{"policy": "kafka-topic-mapping", "configuration": mappings}]});
+    let masks =
+        json!({"policy": "kafka-data-masking", "configuration": {"policies": [{"fields": ["a"]}]}});
+    let other = json!({"policy": "kafka-transform-key", "configuration": {"key": "a"}});
+    for (mut step, protects) in [(masks, true), (encryption("a"), true), (other, false)] {
+        for (condition, reads_name) in [
+            ("{#message.topic == 'orders'}", true),
+            ("#message['topic'].startsWith('orders')", true),
+            ("{#message.metadata['topic'] != 'news'}", true),
+            ("{#message[#client.id] == 'orders'}", true),
+            ("{#message.brokerTopic == 'orders'}", false),
+            ("{#message.headers['topic'] == 'orders'}", false),
+        ] {
+            step["messageCondition"] = json!(condition);
+            let flow = json!({"subscribe": [step]});
+            for (of_plan, of_api, is_renamed) in [
+                (json!([]), json!([flow]), false),
+                (json!([]), json!([renames, flow]), true),
+                (json!([renames]), json!([flow]), true),
+                (json!([flow]), json!([renames]), true),
+            ] {
+                let mut document = api(&json!({"type": "NONE"}), true);
+                document["plans"][0]["flows"] = of_plan;
+                document["flows"] = of_api;
+                let found = tidegate_policies::undeployable(&check(&document, &[]).api.unwrap());
+                let expected = usize::from(protects && reads_name && is_renamed);
+                assert_eq!(found.len(), expected, "{document}: {found:?}");
+            }
+        }
+    }
+}
+
 /// Counts the notices with a code in an API with one flow.
 fn count(code: &str, flow: &Value) -> usize {
     let mut document = api(&json!({"type": "NONE"}), true);

@@ -67,8 +67,11 @@ pub fn policies_with_new_settings(part: &Value) -> Vec<&'static str> {
             let inner = fields.values().flat_map(policies_with_new_settings);
             on_error.into_iter().chain(own).chain(inner).collect()
         }
-        // An expression with it would fail there, and a filter would then deliver every record.
-        Value::String(text) if text.contains("#message.jsonKey") => vec!["#message.jsonKey"],
+        // An expression with these would fail there, and a filter would then deliver every record.
+        Value::String(text) => ["#message.jsonKey", "#message.brokerTopic"]
+            .into_iter()
+            .filter(|name| text.contains(*name))
+            .collect(),
         _ => Vec::new(),
     }
 }

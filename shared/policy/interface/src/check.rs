@@ -78,6 +78,8 @@ pub struct StepReport {
     pub decodes: Option<KafkaPart>,
     /// Whether the step looks up the schemas of Kafka records itself, and names no registry.
     pub needs_only_registry: bool,
+    /// Whether the step hides the content of Kafka records, so that no client may avoid it.
+    pub hides_records: bool,
     /// Whether the step hides the records of only those Kafka topics that its `topics` names.
     pub lists_topics: bool,
     /// Whether the step can give two clients different names for one Kafka topic.

@@ -334,6 +334,7 @@ impl<P: PolicyKind> RegisteredPolicy for P {
             decodes: None,
             keys: Vec::new(),
             needs_only_registry: false,
+            hides_records: false,
             lists_topics: false,
             renames_by_client: false,
             budget: None,

@@ -46,7 +46,7 @@ const KAFKA: &[Variable] = &[
     ("client", "id softwareName softwareVersion"),
     (
         "message",
-        "headers content value contentLength jsonContent jsonKey metadata key topic partition offset timestamp",
+        "headers content value contentLength jsonContent jsonKey metadata key topic brokerTopic partition offset timestamp",
     ),
 ];
 /// Those of response templates, and of single policies and resources.

@@ -38,6 +38,7 @@ impl PolicyKind for KafkaDataMasking {
     const CHECKS: &'static [Check<Self::Config>] = &[
         Check::NewSetting(|_| true),
         Check::Placement(|config, _, report| {
+            report.hides_records = true;
             report.lists_topics = !config.topics.is_empty();
             report.needs_only_registry = config.resource_name.is_none() && config.schema.is_none();
         }),

@@ -49,6 +49,7 @@ impl PolicyKind for KafkaRecordEncryption {
 }
 
 fn check(config: &KafkaRecordEncryptionConfig, placement: &Placement<'_>, report: &mut StepReport) {
+    report.hides_records = true;
     report.lists_topics = !config.topics.is_empty();
     report.keys = config.keys().unwrap_or_default();
     if placement.has_lossy_polls && placement.phase == Some(Phase::MessageResponse) {

@@ -79,6 +79,7 @@ impl<'r> Message<'r> {
         let (record, reads) = (self.record, &self.reads);
         match name {
             "topic" => return Lookup::found(&*record.topic, used),
+            "brokerTopic" if used == 1 => return Lookup::found(&*record.broker_topic, used),
             "partition" => return Lookup::found(record.partition, used),
             "key" | "jsonKey" if record.key.is_none() => {
                 reads.has_null_key.set(true);

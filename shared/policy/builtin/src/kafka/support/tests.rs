@@ -8,7 +8,8 @@ use crate::testing::{connection, record};
 #[test]
 fn expressions_see_a_record_and_its_connection() {
     let connection = connection();
-    let record = record("k", r#"{"id": 7}"#, &[("type", "old"), ("type", "new")]);
+    let mut record = record("k", r#"{"id": 7}"#, &[("type", "old"), ("type", "new")]);
+    record.broker_topic = "blue.orders".into();
     let message = Message::new(&record, &connection);
     for (expression, expected) in [
         ("{#message.key}", Value::from("k")),
@@ -21,6 +22,7 @@ fn expressions_see_a_record_and_its_connection() {
         ("{#message.headers['other']}", Value::Null),
         ("{#message.topic}", "orders".into()),
         ("{#message.metadata['topic']}", "orders".into()),
+        ("{#message.brokerTopic}", "blue.orders".into()),
         ("{#message.partition}", 3.into()),
         ("{#message.offset}", 41.into()),
         ("{#message.timestamp}", 1_700_000_000_000_i64.into()),

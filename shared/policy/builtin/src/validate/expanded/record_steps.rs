@@ -6,6 +6,7 @@ use std::{
     slice,
 };
 
+use tidegate_expression::EntryReads;
 use tidegate_model::api::{Api, Step};
 use tidegate_policy::{Phase, Placement, SecretPath};
 
@@ -27,7 +28,10 @@ pub(super) struct Effects {
     pub(super) renamings: usize,
     /// Whether one of them differs between clients.
     pub(super) renames_by_client: bool,
+    pub(super) hides_records: bool,
     pub(super) lists_topics: bool,
+    /// The number of steps that hide records depending on the client's name for their topic.
+    pub(super) topic_conditions: usize,
     /// The keys that encrypt in `publish`, or decrypt in `subscribe`.
     pub(super) keys: BTreeSet<SecretPath>,
 }
@@ -67,6 +71,9 @@ impl Effects {
                 effects.renamings += 1;
                 effects.renames_by_client |= report.renames_by_client || has_condition(step);
             }
+            effects.hides_records |= report.hides_records;
+            effects.topic_conditions +=
+                usize::from(report.hides_records && reads_client_topic(step));
             effects.lists_topics |= report.lists_topics;
             if phase == Phase::MessageRequest {
                 report.keys.truncate(1);
@@ -81,4 +88,14 @@ pub(super) fn has_condition(step: &Step) -> bool {
     step.condition
         .as_ref()
         .is_some_and(|it| !it.trim().is_empty())
+}
+
+/// Returns whether a step's `messageCondition` may depend on the client's name for a topic.
+pub(super) fn reads_client_topic(step: &Step) -> bool {
+    let source = step.message_condition.as_deref().unwrap_or_default();
+    EntryReads::of("message", source).whole.iter().any(|names| {
+        let mut names = names.iter().map(String::as_str);
+        // A computed name may be that of the topic.
+        matches!(names.find(|name| *name != "metadata"), None | Some("topic"))
+    })
 }
