@@ -101,6 +101,7 @@ impl MessageWorker {
                 qos: Qos::Auto,
                 cursor: None,
                 tasks: &self.tasks,
+                on_loss: None,
                 kind: &SubscriberKind::Stream,
                 attributes: &Attributes::default(),
             };

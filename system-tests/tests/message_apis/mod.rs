@@ -13,6 +13,7 @@ mod kafka_growth;
 mod kafka_positions;
 mod lifecycle;
 mod mqtt;
+mod mqtt_encryption;
 mod options;
 mod rabbitmq_queues;
 mod rollouts;

@@ -67,6 +67,14 @@ impl Assignment {
             .filter(|_| self.is_active && self.epoch == epoch)
     }
 
+    fn owns(&self, tracker: &Tracker) -> bool {
+        self.is_active
+            && self
+                .partitions
+                .iter()
+                .any(|(_, own)| Rc::ptr_eq(own, tracker))
+    }
+
     pub(super) fn offsets(&self, offset: impl Fn(&OffsetTracker) -> i64) -> Offsets {
         self.partitions
             .iter()
@@ -108,7 +116,29 @@ impl Receipt {
     #[must_use]
     pub fn give_back(mut self) -> bool {
         self.settlement = Settlement::Unused;
-        self.handle.shared.commits != Commits::Never && self.tracker.borrow().is_last(self.record)
+        let (shared, tracker) = (&self.handle.shared, self.tracker.borrow());
+        let can_move_group = match shared.commits {
+            Commits::Never => false,
+            // A rebalance commits the position after the record.
+            Commits::BeforeDelivery => shared.assignment.borrow().owns(&self.tracker),
+            Commits::AfterAcknowledgement => true,
+        };
+        tracker.is_given_back(self.record) || (can_move_group && tracker.is_last(self.record))
+    }
+
+    /// Lets a rebalance give the record back until [`Self::resume`]. No further record may be read meanwhile.
+    pub fn pause(&self) {
+        if self.handle.shared.commits == Commits::BeforeDelivery {
+            self.tracker.borrow_mut().paused = Some(self.record);
+        }
+    }
+
+    /// Returns whether the record may still be passed on. Otherwise the group reads it again.
+    #[must_use]
+    pub fn resume(&self) -> bool {
+        let mut tracker = self.tracker.borrow_mut();
+        tracker.paused = None;
+        !tracker.is_given_back(self.record)
     }
 }
 

@@ -180,14 +180,19 @@ impl Membership {
     /// Stops the delivery, and saves the positions for the next owner of the partitions.
     async fn revoke(&mut self) {
         let shared = Rc::clone(&self.shared);
-        shared.update(|assignment| assignment.is_active = false);
+        shared.update(|assignment| {
+            assignment.is_active = false;
+            for (_, tracker) in &assignment.partitions {
+                tracker.borrow_mut().give_back_paused();
+            }
+        });
         let positions = shared
             .assignment
             .borrow()
             .offsets(|tracker| tracker.position);
         let saved = match shared.commits {
             Commits::Never => {
-                self.start.seeks.extend(positions);
+                self.start.seeks.extend(positions.clone());
                 Ok(())
             }
             // Takes back the commits for records that were fetched but never delivered.
@@ -203,8 +208,15 @@ impl Membership {
                 self.commit_acknowledged().await
             }
         };
-        if let Err(error) = saved {
-            tracing::debug!(%error, "cannot commit before a rebalance");
+        match saved {
+            Ok(()) => {}
+            Err(error) if shared.commits == Commits::BeforeDelivery => tracing::warn!(
+                %error,
+                group = shared.group.id.as_str(),
+                ?positions,
+                "cannot take back a commit; records that were fetched and not delivered are lost"
+            ),
+            Err(error) => tracing::debug!(%error, "cannot commit before a rebalance"),
         }
         shared.update(|assignment| self.revoked.extend(assignment.partitions.drain(..)));
     }

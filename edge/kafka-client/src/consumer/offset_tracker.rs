@@ -15,6 +15,8 @@ pub(super) struct OffsetTracker {
     pending: BTreeMap<i64, u32>,
     /// The lowest offset that will never be acknowledged.
     abandoned: Option<i64>,
+    /// The last record, while its reader waits before passing it on.
+    pub(super) paused: Option<Delivered>,
     resets: u32,
 }
 
@@ -42,11 +44,13 @@ impl OffsetTracker {
             topic,
             pending: BTreeMap::new(),
             abandoned: None,
+            paused: None,
             resets: 0,
         }
     }
 
     pub(super) fn deliver(&mut self, offset: i64) -> Delivered {
+        self.paused = None;
         self.pending.insert(offset, self.resets);
         self.position = offset.saturating_add(1);
         Delivered {
@@ -67,6 +71,17 @@ impl OffsetTracker {
         if settlement == Settlement::Unused && self.is_last(record) {
             self.position = offset;
         }
+    }
+
+    /// Gives back the paused record, so that the partition's next owner reads it.
+    pub(super) fn give_back_paused(&mut self) {
+        if let Some(record) = self.paused.take() {
+            self.settle(record, Settlement::Unused);
+        }
+    }
+
+    pub(super) fn is_given_back(&self, record: Delivered) -> bool {
+        self.position == record.offset && self.resets == record.resets
     }
 
     /// Moves the position, and forgets the records from there on, which no longer exist.
@@ -141,5 +156,17 @@ mod tests {
         assert_eq!(tracker.acknowledged(), 0);
         tracker.settle(kept, Acknowledged);
         assert_eq!(tracker.acknowledged(), 1);
+    }
+
+    #[test]
+    fn a_rebalance_gives_back_only_a_paused_record() {
+        let mut tracker = OffsetTracker::new(0, None);
+        let [passed_on, last] = [0, 1].map(|offset| tracker.deliver(offset));
+        tracker.give_back_paused();
+        assert!(tracker.position == 2 && !tracker.is_given_back(last));
+        tracker.paused = Some(last);
+        tracker.give_back_paused();
+        assert!(tracker.position == 1 && tracker.is_given_back(last));
+        assert!(!tracker.is_given_back(passed_on));
     }
 }

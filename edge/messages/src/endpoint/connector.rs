@@ -90,7 +90,10 @@ pub(crate) struct ApiIdentity {
     pub(crate) messaging: Option<Messaging>,
 }
 
-#[derive(Clone, Copy, Debug)]
+/// Gets each message that is still queued when its subscription ends, unless the broker keeps it.
+pub(crate) type OnLoss = Rc<dyn Fn(&Message)>;
+
+#[derive(Clone, Copy)]
 pub(crate) struct SubscribeRequest<'a> {
     pub(crate) api: &'a ApiIdentity,
     pub(crate) topics: &'a [Text],
@@ -103,6 +106,7 @@ pub(crate) struct SubscribeRequest<'a> {
     pub(crate) attributes: &'a Attributes,
     /// For the tasks of the subscription, which may outlive its client.
     pub(crate) tasks: &'a TaskTracker,
+    pub(crate) on_loss: Option<&'a OnLoss>,
 }
 
 /// How a client takes its messages.

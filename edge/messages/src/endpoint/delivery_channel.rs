@@ -11,7 +11,7 @@ use tidegate_policy::{
 use tokio::sync::{Notify, mpsc};
 
 use super::{
-    BrokerEvent, BrokerReceipt, Delivery, EndpointError, SubscriberKind, Subscription,
+    BrokerEvent, BrokerReceipt, Delivery, EndpointError, OnLoss, SubscriberKind, Subscription,
     connector::started, receipt::Sent,
 };
 
@@ -19,12 +19,27 @@ use super::{
 pub(super) const WINDOW: u16 = 32;
 
 /// A message, what identifies it to its broker, whether that keeps it until it is acknowledged, and its memory in the queue.
-type Received<A> = Result<(Box<Message>, A, bool, Permit), EndpointError>;
+type Received<A> = Result<(Queued, A, bool, Permit), EndpointError>;
+
+/// A message that reports its loss unless the client takes it.
+struct Queued {
+    message: Option<Box<Message>>,
+    on_loss: Option<OnLoss>,
+}
+
+impl Drop for Queued {
+    fn drop(&mut self) {
+        if let (Some(message), Some(on_loss)) = (self.message.as_deref(), &self.on_loss) {
+            on_loss(message);
+        }
+    }
+}
 
 /// The task's side. `A` identifies a message to its broker.
 pub(super) struct DeliverySender<A> {
     messages: mpsc::Sender<Received<A>>,
     demand: Rc<Demand>,
+    on_loss: Option<OnLoss>,
     shares: ApiShares,
 }
 
@@ -80,6 +95,7 @@ pub(super) fn first_window(kind: &SubscriberKind) -> u16 {
 
 pub(super) fn delivery_channel<A: 'static>(
     kind: &SubscriberKind,
+    on_loss: Option<&OnLoss>,
     shares: &ApiShares,
 ) -> (DeliverySender<A>, Acknowledged<A>, Subscription) {
     let (messages, mut receiver) = mpsc::channel::<Received<A>>(WINDOW.into());
@@ -97,6 +113,7 @@ pub(super) fn delivery_channel<A: 'static>(
         DeliverySender {
             messages,
             demand: Rc::clone(&demand),
+            on_loss: on_loss.cloned(),
             shares: shares.clone(),
         },
         Rc::clone(&demand),
@@ -110,7 +127,7 @@ pub(super) fn delivery_channel<A: 'static>(
         received
     });
     let events = received.map(move |received| {
-        let (message, id, is_kept, _memory) = received?;
+        let (mut queued, id, is_kept, _memory) = received?;
         let (acknowledge, held) = (acknowledge.clone(), Held(Some(Rc::clone(&demand))));
         let receipt = BrokerReceipt::Windowed(Box::new(move |sent| {
             held.acknowledge();
@@ -118,7 +135,7 @@ pub(super) fn delivery_channel<A: 'static>(
             let _ = acknowledge.send((id, sent));
         }));
         Ok(BrokerEvent::Message(Delivery {
-            message,
+            message: queued.message.take().unwrap_or_default(),
             receipt,
             is_kept,
             defect: None,
@@ -141,11 +158,12 @@ impl<A> DeliverySender<A> {
         let memory = self
             .shares
             .charge(Resource::Memory, message.payload().len());
+        let queued = Queued {
+            message: Some(Box::new(message)),
+            on_loss: self.on_loss.clone().filter(|_| !is_kept),
+        };
         // If the client has left, the message stays unacknowledged.
-        let _ = self
-            .messages
-            .send(Ok((Box::new(message), id, is_kept, memory)))
-            .await;
+        let _ = self.messages.send(Ok((queued, id, is_kept, memory))).await;
     }
 
     /// Waits while the API is over its share of memory and the client has messages left to take.
@@ -212,6 +230,7 @@ mod tests {
     fn open(kind: &SubscriberKind) -> (DeliverySender<u16>, Acknowledged<u16>, Subscription) {
         delivery_channel(
             kind,
+            None,
             &Budgets::with_total(Resource::Memory, 1 << 20).of("news"),
         )
     }
@@ -267,5 +286,29 @@ mod tests {
         assert_eq!(wanted(), None);
         receipts.truncate(1);
         assert_eq!(wanted(), Some(1));
+    }
+
+    #[test]
+    fn unread_messages_that_the_broker_does_not_keep_are_reported() {
+        let lost = Rc::new(Cell::new(0_u32));
+        let count = Rc::clone(&lost);
+        let on_loss: OnLoss = Rc::new(move |_: &Message| count.set(count.get() + 1));
+        let budgets = Budgets::with_total(Resource::Memory, 1 << 20);
+        let (sender, _acknowledged, mut client) =
+            delivery_channel::<u16>(&SubscriberKind::Stream, Some(&on_loss), &budgets.of("news"));
+        let send = |is_kept| {
+            sender
+                .deliver(Message::default(), 0, is_kept)
+                .now_or_never()
+                .unwrap()
+        };
+        send(false);
+        assert_eq!(read(&mut client).len(), 1);
+        send(false);
+        send(true);
+        drop(client);
+        assert_eq!(lost.get(), 1);
+        send(false);
+        assert_eq!(lost.get(), 2);
     }
 }

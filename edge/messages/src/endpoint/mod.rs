@@ -18,8 +18,8 @@ mod topics;
 pub(crate) use self::{
     compiled::Endpoint,
     connector::{
-        ApiIdentity, BrokerEvent, Connector, Delivery, EndpointError, Published, PushOptions,
-        SubscribeRequest, SubscriberKind, Subscription,
+        ApiIdentity, BrokerEvent, Connector, Delivery, EndpointError, OnLoss, Published,
+        PushOptions, SubscribeRequest, SubscriberKind, Subscription,
     },
     groups::{Endpoints, Route},
     position::{Position, metadata},

@@ -36,6 +36,21 @@ impl BrokerReceipt {
         is_sent.await.is_ok()
     }
 
+    /// Lets the broker take the message back while it waits.
+    pub(crate) fn pause(&self) {
+        if let Self::Kafka(receipt) = self {
+            receipt.pause();
+        }
+    }
+
+    /// Ends a pause. Returns false if the broker has taken the message back.
+    pub(crate) fn resume(&self) -> bool {
+        match self {
+            Self::Kafka(receipt) => receipt.resume(),
+            Self::None | Self::Windowed(_) => true,
+        }
+    }
+
     /// Gives up the last message of a subscription, which no client has got. Returns whether that undoes a commit.
     pub(crate) fn give_back(self) -> bool {
         match self {

@@ -21,7 +21,7 @@ use crate::{
     CloseReason, MessageRequest, MessageResponse, MessageWorker, accept,
     endpoint::SubscriberKind,
     error_response::failure,
-    failures::unauthorized,
+    failures::{lacks_key, unauthorized},
     pipeline::{Event, Events, Receipt, SubscribeOptions, subscribe},
 };
 
@@ -41,13 +41,17 @@ pub(super) async fn serve(
         )
     })?;
     let mut page = Page::new(options, parameter(exchange, "cursor"), limit(exchange)?);
-    let subscription = SubscribeOptions::new(
+    let mut subscription = SubscribeOptions::new(
         qos,
         page.cursor.as_deref(),
         SubscriberKind::Poll {
             limit: page.count_max(),
         },
     );
+    // The last quarter is left for the messages behind those that have no key.
+    let duration = Duration::from_millis(page.options.duration_ms.into());
+    let key_wait = duration.min(time_left(worker, exchange)) / 4 * 3;
+    subscription.key_deadline = Some(tokio::time::Instant::now() + key_wait);
     let mut events = subscribe(worker, &request, subscription, exchange).await?;
 
     let mut receipts = Vec::new();
@@ -140,7 +144,7 @@ async fn collect(
     let mut deadline = pin!(tokio::time::sleep(Duration::from_millis(
         page.options.duration_ms.into()
     )));
-    while !page.is_full() && page.error.is_none() && page.bytes < bytes_max {
+    while !page.is_full() && page.bytes < bytes_max {
         let event = tokio::select! {
             biased;
             () = &mut deadline => None,
@@ -148,7 +152,10 @@ async fn collect(
         };
         match event {
             None => break,
-            Some(Err(failure)) => page.error = Some(failure),
+            Some(Err(failure)) => {
+                page.error = Some(failure);
+                break;
+            }
             Some(Ok(Event::Position(position))) => {
                 page.next_cursor = position.or(page.next_cursor.take())
             }
@@ -164,9 +171,18 @@ async fn collect(
             // The group waits for the acknowledgements, and then gives the messages to another member.
             Some(Ok(Event::Rebalance)) if !receipts.is_empty() => break,
             Some(Ok(Event::Rebalance)) => {}
+            // The broker may not keep the next messages either, and they may need another key or none.
+            Some(Ok(Event::Failed(failed))) if lacks_key(&failed.failure) => {
+                let is_counted = page.error.is_none();
+                failed
+                    .receipt
+                    .discard(failed.reason, Some(&failed.failure), is_counted);
+                page.error.get_or_insert(failed.failure);
+            }
             Some(Ok(Event::Failed(mut failed))) => {
                 page.next_cursor = failed.next_position.take().or(page.next_cursor.take());
                 page.error = Some(failed.into_failure());
+                break;
             }
         }
     }

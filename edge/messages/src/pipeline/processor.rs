@@ -5,6 +5,7 @@ use std::{cell::Cell, rc::Rc, sync::Arc, time::Duration};
 use tidegate_edge_core::access_log::AccessRecord;
 use tidegate_policy::{ApiInfo, Exchange, Failure, Outcome as StepOutcome, Services};
 use tidegate_tracer::Span;
+use tokio::time::{Instant, sleep_until};
 
 use super::{Receipt, dependencies::Dependencies, ledger::Ledger, log::MessageLogger};
 use crate::{
@@ -138,18 +139,23 @@ impl Processor {
     }
 
     /// As [`Self::run`], but repeats the steps while the message lacks its encryption key. Decryption is the first of them.
-    /// `report` gets the cause of each wait, and an empty text after the last.
+    /// `report` gets the cause of each wait, and an empty text after the last. From the `deadline` on, it returns the failure.
     pub(super) async fn run_awaiting_key(
         &mut self,
         exchange: &mut Exchange,
         source: &'static str,
+        deadline: Option<Instant>,
         report: &dyn Fn(String),
     ) -> (StepOutcome, Observation) {
         let (original, mut has_waited) = (exchange.message.clone(), false);
         loop {
             let result = self.run(exchange, source).await;
+            let now = Instant::now();
+            let may_wait = deadline.is_none_or(|deadline| now < deadline);
             match &result.0 {
-                StepOutcome::Fail(failure) if lacks_key(failure) => report(describe(failure)),
+                StepOutcome::Fail(failure) if may_wait && lacks_key(failure) => {
+                    report(describe(failure))
+                }
                 _ => {
                     if has_waited {
                         report(String::new());
@@ -159,7 +165,8 @@ impl Processor {
             }
             has_waited = true;
             exchange.message.clone_from(&original);
-            tokio::time::sleep(KEY_RETRY_DELAY).await;
+            let retry = now + KEY_RETRY_DELAY;
+            sleep_until(deadline.map_or(retry, |deadline| deadline.min(retry))).await;
         }
     }
 

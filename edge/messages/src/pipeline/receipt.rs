@@ -10,7 +10,7 @@ use tidegate_policy::{
 
 use super::ledger::Ledger;
 use crate::{
-    endpoint::{BrokerReceipt, Position},
+    endpoint::{BrokerReceipt, OnLoss, Position},
     observe::{DropReason, State},
 };
 
@@ -32,7 +32,7 @@ pub(crate) struct Receipt {
     memory: Option<Permit>,
 }
 
-/// A message from a broker that would fail again.
+/// A message from a broker that would fail again, or that can neither wait nor return.
 pub(crate) struct FailedMessage {
     pub(crate) failure: Box<Failure>,
     pub(crate) reason: DropReason,
@@ -70,6 +70,26 @@ impl Receipt {
             is_passed_on: false,
             memory: None,
         }
+    }
+
+    /// Returns what counts and logs the messages that a subscription loses before their steps.
+    pub(super) fn on_loss(ledger: &Rc<Ledger>) -> OnLoss {
+        let ledger = Rc::clone(ledger);
+        Rc::new(move |message: &Message| {
+            let (position, bytes) = (Position::of(message), message.payload().len());
+            Self::new(&ledger, BrokerReceipt::None, position, bytes, false).discard(
+                DropReason::ConnectionClosed,
+                None,
+                false,
+            );
+        })
+    }
+
+    /// Awaits `work`. Returns `None` if the broker has taken the message back meanwhile, to deliver it again.
+    pub(super) async fn pause_for<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        self.broker.pause();
+        let output = work.await;
+        self.broker.resume().then_some(output)
     }
 
     /// Counts a copy of the message against the API's memory, until the message is settled.

@@ -15,6 +15,7 @@ use tidegate_policy::{
     Attributes, Exchange, Failure, Message, Outcome as StepOutcome,
     budget::{ApiShares, Resource},
 };
+use tokio::time::Instant;
 use tokio_util::task::task_tracker::{TaskTracker, TaskTrackerToken};
 
 use super::{
@@ -30,7 +31,7 @@ use crate::{
         SubscriberKind, Subscription,
     },
     error_response::failure,
-    failures::name_position,
+    failures::{lacks_key, name_position},
     observe::{DropReason, State, Subscriber},
 };
 
@@ -45,7 +46,7 @@ pub(crate) enum Event {
     /// See [`BrokerEvent::Position`]. A filtered message moves the position too.
     Position(Option<Text>),
     Message(Box<Message>, Receipt),
-    /// Only a webhook reads on after it.
+    /// A webhook reads on after it, and so does a page if the message has lacked its key.
     Failed(Box<FailedMessage>),
     /// See [`BrokerEvent::Rebalance`].
     Rebalance,
@@ -61,6 +62,8 @@ pub(crate) struct SubscribeOptions<'a> {
     pub(crate) skip: Option<Skip>,
     /// Gets the cause for which a message waits, and then an empty text.
     pub(crate) report_wait: Box<dyn Fn(String)>,
+    /// When messages stop waiting for their encryption keys.
+    pub(crate) key_deadline: Option<Instant>,
     /// Whether it needs [`FailedMessage::original`].
     pub(crate) keeps_originals: bool,
 }
@@ -73,6 +76,7 @@ impl<'a> SubscribeOptions<'a> {
             kind,
             skip: None,
             report_wait: Box::new(drop::<String>),
+            key_deadline: None,
             keeps_originals: false,
         }
     }
@@ -127,6 +131,8 @@ pub(crate) async fn subscribe(
         kind: options.kind,
         skip: options.skip,
         report_wait: options.report_wait,
+        has_encryption: exchange.api.has_encryption(),
+        key_deadline: options.key_deadline,
         keeps_originals: options.keeps_originals,
     };
     if let Some(exchange) = &mut source.exchange {
@@ -178,6 +184,8 @@ struct Source {
     kind: SubscriberKind,
     skip: Option<Skip>,
     report_wait: Box<dyn Fn(String)>,
+    has_encryption: bool,
+    key_deadline: Option<Instant>,
     keeps_originals: bool,
     _subscriber: Option<Subscriber>,
 }
@@ -185,6 +193,10 @@ struct Source {
 impl Source {
     async fn open(&mut self, cursor: Option<&str>) -> Result<(), Box<Failure>> {
         let Ledger { worker, api, .. } = &*self.processor.ledger;
+        // Messages queue up behind one that waits for its key.
+        let on_loss = self
+            .has_encryption
+            .then(|| Receipt::on_loss(&self.processor.ledger));
         let attempt = async |route: &Route| {
             let request = SubscribeRequest {
                 api: &api.identity,
@@ -195,6 +207,7 @@ impl Source {
                 kind: &self.kind,
                 tasks: self.tasks.task_tracker(),
                 attributes: &self.attributes,
+                on_loss: on_loss.as_ref(),
             };
             worker
                 .connector(api, &route.endpoint)
@@ -299,16 +312,26 @@ impl Source {
             self.keeps_originals.then(|| message.clone()),
         );
         exchange.message = Some(message);
-        // Ending the subscription could lose the message and those behind it. A page has to end anyway.
-        let awaits_key = exchange.api.has_encryption()
-            && (!is_kept || matches!(self.qos, Qos::None | Qos::AtMostOnce))
-            && matches!(self.kind, SubscriberKind::Stream | SubscriberKind::Push(_));
+        // Ending the subscription could lose the message and those behind it.
+        let awaits_key = self.has_encryption
+            && match self.kind {
+                // A page has to end anyway, and Kafka takes its message back.
+                SubscriberKind::Poll { .. } => !is_kept && !self.qos.is_strict(),
+                SubscriberKind::Stream | SubscriberKind::Push(_) => {
+                    !is_kept || matches!(self.qos, Qos::None | Qos::AtMostOnce)
+                }
+            };
         let (processor, source) = (&mut self.processor, route.endpoint.kind);
-        let (outcome, observation) = match awaits_key {
-            true => {
-                Box::pin(processor.run_awaiting_key(exchange, source, &*self.report_wait)).await
-            }
-            false => processor.run(exchange, source).await,
+        let processed = if awaits_key {
+            let (deadline, report) = (self.key_deadline, &*self.report_wait);
+            let steps = Box::pin(processor.run_awaiting_key(exchange, source, deadline, report));
+            receipt.pause_for(steps).await
+        } else {
+            Some(processor.run(exchange, source).await)
+        };
+        let Some((outcome, observation)) = processed else {
+            (exchange.message, exchange.reporting) = (None, None);
+            return Ok(Event::Position(None));
         };
         let acknowledges = !matches!(outcome, StepOutcome::Filter { acknowledge: false });
         let result = outcome_of(outcome, exchange);
@@ -330,12 +353,12 @@ impl Source {
                 receipt.filter_only();
                 Ok(Event::Position(None))
             }
-            Err(failure) => self.failed(
-                failure,
-                DropReason::StepFailed,
-                (message.id, original),
-                receipt,
-            ),
+            Err(mut failure) => {
+                // A message that has waited until its deadline gets no other attempt.
+                failure.is_temporary &= !(awaits_key && lacks_key(&failure));
+                let failed = (message.id, original);
+                self.failed(failure, DropReason::StepFailed, failed, receipt)
+            }
         }
     }
 

@@ -11,7 +11,7 @@ use tidegate_testkit::{
 use super::fixture::{Subscription, WEBHOOK, bodies, on_kafka, start};
 use crate::{
     kafka::encryption::fixture::{
-        HEADER, Keys, POLICY, Topic, api, is_encrypted, record, short_lived,
+        HEADER, Keys, POLICY, Topic, api, is_encrypted, record, short_lived, topic_name,
     },
     message_apis::{
         fixture::{Edge, contents},
@@ -23,7 +23,7 @@ use crate::{
 #[test]
 fn http_clients_webhooks_and_kafka_clients_share_an_encrypted_topic() -> anyhow::Result<()> {
     let keys = Keys::start()?;
-    let cluster = Cluster::shared("encrypted-messages", 1)?;
+    let cluster = Cluster::shared(&topic_name("messages"), 1)?;
     let topic = Topic(cluster.topic.clone());
     let configuration = short_lived("orders");
     let steps = [step(POLICY, &configuration)];
@@ -73,7 +73,7 @@ fn http_clients_webhooks_and_kafka_clients_share_an_encrypted_topic() -> anyhow:
 fn a_webhook_without_a_guarantee_outlasts_an_outage_and_only_steps_see_plaintext()
 -> anyhow::Result<()> {
     let keys = Keys::start()?;
-    let cluster = Cluster::shared("encrypted-once", 1)?;
+    let cluster = Cluster::shared(&topic_name("once"), 1)?;
     let directory = tempfile::tempdir()?;
     let log = directory.path().join("access.log").display().to_string();
     let encryption = step(
@@ -104,10 +104,8 @@ fn a_webhook_without_a_guarantee_outlasts_an_outage_and_only_steps_see_plaintext
     edge.publish("/orders", sent[0])?;
 
     keys.vault.seal()?;
-    let edge = Edge::of(
-        edge.system,
-        &apis.map(|api| api.set("/analytics/logging/content/messageHeaders", true)),
-    )?;
+    let apis = apis.map(|api| api.set("/analytics/logging/content/messageHeaders", true));
+    let edge = Edge::of(edge.system, &apis)?;
     edge.publish("/orders", sent[1])?;
     let callback = Callback::start(|_| Reply::Status(200))?;
     let url = callback.url("/");
@@ -118,6 +116,10 @@ fn a_webhook_without_a_guarantee_outlasts_an_outage_and_only_steps_see_plaintext
             .run(&["status", "orders"])?
             .stdout
             .contains("transit/orders"))
+    })?;
+    let edge = Edge::of(edge.system, &apis.map(|api| api.set("/apiVersion", "2")))?;
+    eventually("the waiting message to return", TEST_TIMEOUT, || {
+        Ok(edge.settled(&["subscribe", "returned"])? > 0)
     })?;
     keys.vault.unseal()?;
     assert_eq!(bodies(&callback.wait_for("/", 2)?), sent);

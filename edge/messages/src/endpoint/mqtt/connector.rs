@@ -250,7 +250,7 @@ impl Connector for MqttConnector {
 
             send_subscription(&client, &request, &name, topic).await?;
             let (deliveries, acknowledged, subscription) =
-                delivery_channel(request.kind, &self.shares);
+                delivery_channel(request.kind, request.on_loss, &self.shares);
             let (subscribed, result) = oneshot::channel();
             let subscriber = Subscriber::new(
                 client,

@@ -44,12 +44,17 @@ struct Reader {
 pub(super) async fn start(
     channel: Channel,
     queue: ShortString,
-    SubscribeRequest { kind, tasks, .. }: &SubscribeRequest<'_>,
+    SubscribeRequest {
+        kind,
+        tasks,
+        on_loss,
+        ..
+    }: &SubscribeRequest<'_>,
     is_kept: bool,
     time_and_random: Arc<dyn TimeAndRandom>,
     shares: &ApiShares,
 ) -> Result<Subscription, EndpointError> {
-    let (deliveries, acknowledged, subscription) = delivery_channel(kind, shares);
+    let (deliveries, acknowledged, subscription) = delivery_channel(kind, *on_loss, shares);
     let backlog = kind.push().map(|push| Arc::clone(&push.backlog));
     let (reader, window) = (
         Reader {

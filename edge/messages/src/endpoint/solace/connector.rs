@@ -190,7 +190,7 @@ impl Connector for SolaceConnector {
                 links.push(Link::attach(&mut open, topic, address(topic)?, &request).await?);
             }
             let (deliveries, acknowledged, subscription) =
-                delivery_channel(request.kind, &self.shares);
+                delivery_channel(request.kind, request.on_loss, &self.shares);
             request.tasks.spawn_local(consume(
                 open,
                 links,
