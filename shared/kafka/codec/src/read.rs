@@ -90,7 +90,7 @@ impl<'a> Reader<'a> {
         self.bytes.len().saturating_sub(self.at)
     }
 
-    fn take(&mut self, length: usize) -> Result<&'a [u8], ReadError> {
+    pub(crate) fn take(&mut self, length: usize) -> Result<&'a [u8], ReadError> {
         let end = self
             .at
             .checked_add(length)

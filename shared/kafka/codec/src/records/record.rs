@@ -1,6 +1,6 @@
 //! Single records.
 
-use bytes::{BufMut as _, Bytes};
+use bytes::Bytes;
 
 use super::RecordError;
 use crate::read::{ReadError, Reader};
@@ -74,9 +74,7 @@ impl Records {
             };
         }
         self.begin = self.at;
-        let mut reader = Reader::new(&self.content, self.at);
-        record.read(&mut reader)?;
-        self.at = reader.at();
+        self.at = record.read(&self.content, self.at)?;
         self.left -= 1;
         self.read += 1;
         Ok(true)
@@ -100,7 +98,10 @@ impl Records {
 }
 
 impl Record {
-    fn read(&mut self, reader: &mut Reader<'_>) -> Result<(), RecordError> {
+    /// Reads the record that begins `at` an offset of `content`, and returns where it ends.
+    fn read(&mut self, content: &Bytes, at: usize) -> Result<usize, RecordError> {
+        let reader = &mut Reader::new(content, at);
+        let share = |part: &[u8]| content.slice_ref(part);
         let bytes_left = length(reader)?.ok_or(ReadError::InvalidLength)?;
         let end = reader.at().checked_add(bytes_left);
         let end = end.ok_or(ReadError::InvalidLength)?;
@@ -108,8 +109,8 @@ impl Record {
         self.timestamp_delta = signed(reader)?;
         let offset_delta = i32::try_from(signed(reader)?);
         self.offset_delta = offset_delta.map_err(|_large| ReadError::InvalidLength)?;
-        self.key = bytes(reader)?;
-        self.value = bytes(reader)?;
+        self.key = bytes(reader)?.map(share);
+        self.value = bytes(reader)?.map(share);
         self.headers.clear();
         let headers = length(reader)?.ok_or(ReadError::InvalidLength)?;
         if headers > HEADERS_MAX {
@@ -118,10 +119,13 @@ impl Record {
         for _ in 0..headers {
             let name = bytes(reader)?.ok_or(ReadError::UnexpectedNull)?;
             let value = bytes(reader)?;
-            self.headers.push(Header { name, value });
+            self.headers.push(Header {
+                name: share(name),
+                value: value.map(share),
+            });
         }
         match reader.at() == end {
-            true => Ok(()),
+            true => Ok(end),
             false => Err(RecordError::Malformed),
         }
     }
@@ -140,7 +144,7 @@ impl Record {
             + length_size(self.headers.len())
             + headers.sum::<usize>();
         put_length(out, length);
-        out.put_i8(self.attributes);
+        out.push(self.attributes.cast_unsigned());
         put_signed(out, self.timestamp_delta);
         put_signed(out, self.offset_delta.into());
         put_bytes(out, self.key.as_ref());
@@ -170,6 +174,7 @@ fn bytes_size(bytes: Option<&Bytes>) -> usize {
 }
 
 /// Reads a zigzag varint.
+#[inline(always)]
 fn signed(reader: &mut Reader<'_>) -> Result<i64, ReadError> {
     let mut number = 0_u64;
     for shift in (0..64).step_by(7) {
@@ -188,6 +193,7 @@ fn signed(reader: &mut Reader<'_>) -> Result<i64, ReadError> {
 }
 
 /// A length; `None` for -1, which is null.
+#[inline(always)]
 fn length(reader: &mut Reader<'_>) -> Result<Option<usize>, ReadError> {
     match signed(reader)? {
         -1 => Ok(None),
@@ -198,20 +204,22 @@ fn length(reader: &mut Reader<'_>) -> Result<Option<usize>, ReadError> {
     }
 }
 
-fn bytes(reader: &mut Reader<'_>) -> Result<Option<Bytes>, ReadError> {
+/// Returns a plain slice, which stays in registers. Moving a `Bytes` through results costs more than the parsing.
+#[inline(always)]
+fn bytes<'a>(reader: &mut Reader<'a>) -> Result<Option<&'a [u8]>, ReadError> {
     match length(reader)? {
         None => Ok(None),
-        Some(length) => reader.share(length).map(Some),
+        Some(length) => reader.take(length).map(Some),
     }
 }
 
 fn put_signed(out: &mut Vec<u8>, number: i64) {
     let mut number = zigzag(number);
     while number >= 0x80 {
-        out.put_u8(number.to_le_bytes()[0] | 0x80);
+        out.push(number.to_le_bytes()[0] | 0x80);
         number >>= 7;
     }
-    out.put_u8(number.to_le_bytes()[0]);
+    out.push(number.to_le_bytes()[0]);
 }
 
 fn put_length(out: &mut Vec<u8>, length: usize) {
