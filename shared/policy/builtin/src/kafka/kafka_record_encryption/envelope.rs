@@ -119,12 +119,13 @@ impl DataKey {
         let (nonce, sealed) = value
             .get(self.prefix.len()..)?
             .split_first_chunk::<NONCE_LEN>()?;
-        let (nonce, mut out) = (Nonce::assume_unique_for_key(*nonce), sealed.to_vec());
-        let plaintext = self
-            .cipher
-            .open_in_place(nonce, Aad::empty(), &mut out)
+        let (ciphertext, tag) = sealed.split_last_chunk::<TAG_BYTES>()?;
+        let nonce = Nonce::assume_unique_for_key(*nonce);
+        let mut out = vec![0_u8; ciphertext.len()];
+        self.cipher
+            .open_separate_gather(nonce, Aad::empty(), ciphertext, tag, &mut out)
             .ok()?;
-        let mut value = plaintext.strip_suffix(&[NO_HEADERS])?;
+        let mut value = out.strip_suffix(&[NO_HEADERS])?;
         let end = value.len();
         if decode_varint(&mut value).ok()? != value.len() as u64 * 2 {
             return None;
