@@ -35,16 +35,15 @@ fuzz_target!(|bytes: &[u8]| {
 fn read(batch: &Batch) -> Option<(Vec<Record>, Bytes)> {
     let mut records = batch.records(BYTES_MAX).ok()?;
     let (mut all, mut record) = (Vec::new(), Record::default());
-    let mut rewriting = None;
+    let mut out = Vec::new();
+    let mut rewriter = BatchRewriter::new(&mut out, BYTES_MAX);
     while records.read(&mut record).ok()? {
-        let rewriting =
-            rewriting.get_or_insert_with(|| BatchRewriter::before_last(&records, BYTES_MAX));
-        rewriting.add(&record).ok()?;
+        rewriter.replace(&records, &record).ok()?;
         all.push(record.clone());
     }
-    let again = match rewriting {
+    let again = match rewriter.finish(batch).ok()? {
         None => batch.bytes().clone(),
-        Some(rewriting) => rewriting.finish(batch).ok()?,
+        Some(_) => out.into(),
     };
     Some((all, again))
 }

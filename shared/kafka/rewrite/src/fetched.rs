@@ -3,13 +3,13 @@
 use bytes::Bytes;
 use tidegate_kafka_codec::{
     Struct, Value,
-    records::{Batch, Chunk, chunks},
+    records::{Batch, BatchRewriter, Chunk, chunks},
     typed::ResponseError,
 };
 
 use crate::records::{
     BatchLocation, DecompressionBudget, RecordSteps, RecordsRejection, TopicNames, apply,
-    whole_batch,
+    set_records, whole_batch,
 };
 
 /// The size of the control batch that may follow a changed batch.
@@ -39,10 +39,10 @@ impl FetchWindow {
     }
 }
 
-/// How much of a batch the consumer gets, with the new bytes if they differ.
+/// How much of a batch the consumer gets.
 enum Fitted {
-    Whole(Option<Bytes>),
-    Beginning(Option<Bytes>),
+    Whole,
+    Beginning,
     Nothing,
 }
 
@@ -65,28 +65,23 @@ impl RecordSteps {
         }
         let mut location = BatchLocation::new(topic, partition.int("PartitionIndex"), false);
         location.high_watermark = partition.int("HighWatermark");
-        let mut rewritten = Collected::default();
+        let mut rewritten = Collected::new(&records);
         // A partial batch is useless to clients, but could leak unfiltered records.
         for chunk in chunks(&records).take_while(|chunk| !matches!(chunk, Ok(Chunk::Partial(_)))) {
             let had_budget = budget.fits_any_batch();
             let (batch, reason) = match whole_batch(chunk) {
-                Ok(batch) => match self.fit(&batch, &mut location, window, budget) {
-                    Ok(Fitted::Whole(changed)) => {
-                        rewritten.add(batch.bytes(), changed);
-                        continue;
+                Ok(batch) => {
+                    match self.fit(&batch, &mut location, window, budget, &mut rewritten) {
+                        Ok(Fitted::Whole) => continue,
+                        Ok(Fitted::Beginning | Fitted::Nothing) => break,
+                        Err(reason) => (Some(batch), reason),
                     }
-                    Ok(Fitted::Beginning(changed)) => {
-                        rewritten.add(batch.bytes(), changed);
-                        break;
-                    }
-                    Ok(Fitted::Nothing) => break,
-                    Err(reason) => (Some(batch), reason),
-                },
+                }
                 Err(reason) => (None, reason),
             };
             let may_fit_alone = !had_budget && reason.error == ResponseError::MessageTooLarge;
             window.is_full |= may_fit_alone;
-            if may_fit_alone || !rewritten.batches.is_empty() {
+            if may_fit_alone || rewritten.length > 0 {
                 budget.report.omit_batch();
             } else {
                 reason.report(batch.as_ref(), &location, &mut budget.report);
@@ -94,35 +89,38 @@ impl RecordSteps {
             }
             break;
         }
-        rewritten.put(&records, partition)
+        rewritten.put(partition)
     }
 
-    /// Applies the steps to ever fewer records of a batch, until none is rejected and they fit. Only that last run counts.
+    /// Applies the steps to ever fewer records of a batch, until none is rejected and they fit. Only that last run counts,
+    /// and is added to `rewritten`.
     fn fit(
         &self,
         batch: &Batch,
         location: &mut BatchLocation,
         window: &mut FetchWindow,
         budget: &mut DecompressionBudget,
+        rewritten: &mut Collected<'_>,
     ) -> Result<Fitted, RecordsRejection> {
         let (start, budget_bytes) = (window.offset.max(batch.base_offset()), budget.bytes);
         location.offsets = window.offset..i64::MAX;
         while window.is_empty || !window.is_full {
             budget.bytes = budget_bytes;
             let end = location.offsets.end.min(batch.next_offset());
-            location.offsets.end = match apply(&self.subscribe, batch, location, budget) {
+            let out = rewritten.output();
+            location.offsets.end = match apply(&self.subscribe, batch, location, budget, out) {
                 Ok(changed) => {
-                    let bytes = changed.as_ref().unwrap_or(batch.bytes()).len();
-                    let fits =
-                        bytes + changed.as_ref().map_or(0, |_| END_MARKER_BYTES) <= window.room;
+                    let bytes = changed.unwrap_or(batch.bytes().len());
+                    let fits = bytes + changed.map_or(0, |_| END_MARKER_BYTES) <= window.room;
                     let middle = start.saturating_add(end.saturating_sub(start) / 2);
                     window.is_full |= !fits;
                     if fits || window.is_empty && middle <= start {
                         (window.room, window.is_empty) = (window.room.saturating_sub(bytes), false);
                         budget.report.forward_batch(0);
+                        rewritten.add(batch, changed);
                         return Ok(match end == batch.next_offset() {
-                            true => Fitted::Whole(changed),
-                            false => Fitted::Beginning(changed),
+                            true => Fitted::Whole,
+                            false => Fitted::Beginning,
                         });
                     }
                     middle
@@ -143,29 +141,56 @@ impl RecordSteps {
 }
 
 /// The batches of a partition to forward, in order.
-#[derive(Default)]
-struct Collected {
-    batches: Vec<Bytes>,
-    /// Whether any of them was rewritten.
+struct Collected<'r> {
+    original: &'r Bytes,
+    buffer: Vec<u8>,
+    /// The size of the batches together.
+    length: usize,
+    /// Whether any of them was rewritten. If so, they are at the start of `buffer`, and otherwise of `original`.
     is_changed: bool,
 }
 
-impl Collected {
-    fn add(&mut self, before: &Bytes, changed: Option<Bytes>) {
-        self.is_changed |= changed.is_some();
-        self.batches.push(changed.unwrap_or_else(|| before.clone()));
+impl<'r> Collected<'r> {
+    fn new(original: &'r Bytes) -> Self {
+        Self {
+            original,
+            buffer: Vec::with_capacity(BatchRewriter::capacity_for(original.len())),
+            length: 0,
+            is_changed: false,
+        }
     }
 
-    /// Replaces the partition's records if they differ from `original`. Returns true if so.
-    fn put(mut self, original: &Bytes, partition: &mut Struct) -> bool {
-        let length: usize = self.batches.iter().map(Bytes::len).sum();
-        let records = match self.batches.len() {
-            _ if !self.is_changed && length == original.len() => return false,
-            _ if !self.is_changed => original.slice(..length),
-            1 => self.batches.swap_remove(0),
-            _ => self.batches.concat().into(),
-        };
-        partition.set("Records", Value::Bytes(records));
+    /// Returns the buffer for the next batch, without anything that was written but not added.
+    fn output(&mut self) -> &mut Vec<u8> {
+        self.buffer
+            .truncate(if self.is_changed { self.length } else { 0 });
+        &mut self.buffer
+    }
+
+    /// Adds `batch`, or else the `changed` number of bytes that were appended to [`Self::output`].
+    fn add(&mut self, batch: &Batch, changed: Option<usize>) {
+        match changed {
+            None if self.is_changed => self.buffer.extend_from_slice(batch.bytes()),
+            Some(_) if !self.is_changed => {
+                let unchanged = &self.original[..self.length];
+                self.buffer.splice(..0, unchanged.iter().copied());
+                self.is_changed = true;
+            }
+            _ => {}
+        }
+        self.length += changed.unwrap_or(batch.bytes().len());
+    }
+
+    /// Replaces the partition's records if they differ from the original ones. Returns true if so.
+    fn put(mut self, partition: &mut Struct) -> bool {
+        if self.is_changed {
+            self.buffer.truncate(self.length);
+            set_records(partition, self.buffer);
+        } else if self.length < self.original.len() {
+            partition.set("Records", Value::Bytes(self.original.slice(..self.length)));
+        } else {
+            return false;
+        }
         true
     }
 }

@@ -274,16 +274,16 @@ impl RecordSteps {
             )),
             None => self.check(&topic.client, acks, &batch),
         };
+        let mut out = Vec::new();
         let changed = checked
             .and_then(|()| self.check_headers(&topic.client, &batch, budget))
-            .and_then(|()| apply(&self.publish, &batch, &location, budget))
+            .and_then(|()| apply(&self.publish, &batch, &location, budget, &mut out))
             .inspect_err(|reason| reason.report(Some(&batch), &location, &mut budget.report))?;
         budget.report.forward_batch(declared_records(&batch));
-        let is_changed = changed.is_some();
-        if let Some(changed) = changed {
-            partition.set("Records", Value::Bytes(changed));
+        if changed.is_some() {
+            set_records(partition, out);
         }
-        Ok(is_changed)
+        Ok(changed.is_some())
     }
 
     fn check(&self, topic: &str, acks: i16, batch: &Batch) -> Result<(), RecordsRejection> {
@@ -337,6 +337,15 @@ impl RecordSteps {
     }
 }
 
+/// Replaces the records of a partition with rewritten ones.
+pub(crate) fn set_records(partition: &mut Struct, mut records: Vec<u8>) {
+    // A filter or compression may have left little, and only the length counts against the API's memory.
+    if records.len() < records.capacity() / 2 {
+        records.shrink_to_fit();
+    }
+    partition.set("Records", Value::Bytes(records.into()));
+}
+
 pub(crate) fn whole_batch(chunk: Result<Chunk, RecordError>) -> Result<Batch, RecordsRejection> {
     match chunk {
         Ok(Chunk::Batch(batch)) => Ok(batch),
@@ -356,13 +365,15 @@ fn declared_records(batch: &Batch) -> u64 {
     }
 }
 
-/// Applies the steps to every record of a batch. Returns the new batch if it changed.
+/// Applies the steps to every record of a batch. If it changes, appends the new batch to `out` and returns its size.
+/// After an error, `out` may end with a part of the batch.
 pub(crate) fn apply(
     steps: &[Arc<dyn KafkaRecords>],
     batch: &Batch,
     location: &BatchLocation,
     budget: &mut DecompressionBudget,
-) -> Result<Option<Bytes>, RecordsRejection> {
+    out: &mut Vec<u8>,
+) -> Result<Option<usize>, RecordsRejection> {
     // Control batches have no application records. Brokers reject them from clients.
     if steps.is_empty() || batch.is_control() {
         return Ok(None);
@@ -372,15 +383,14 @@ pub(crate) fn apply(
     let mut records = budget.open(batch).map_err(unreadable)?;
     let mut record = Record::default();
     let mut policy_record = location.blank_record();
-    let mut rewriter: Option<BatchRewriter> = None;
+    let mut rewriter = BatchRewriter::new(out, BATCH_BYTES_MAX);
     let mut is_undecided = false;
     while records.read(&mut record).map_err(unreadable)? {
         policy_record.offset = (!location.is_produced).then(|| batch.offset(&record));
-        let new_rewriter = || BatchRewriter::before_last(&records, BATCH_BYTES_MAX);
         if let Some(offset) = policy_record.offset
             && !location.offsets.contains(&offset)
         {
-            let rewriter = rewriter.get_or_insert_with(new_rewriter);
+            rewriter.remove(&records);
             if offset < location.offsets.start {
                 continue;
             }
@@ -395,37 +405,26 @@ pub(crate) fn apply(
             .charge(mem::take(&mut policy_record.decoded).cost())
             .map_err(unreadable)?;
         let reject = |message: String| RecordsRejection::of_record(record.offset_delta, message);
-        let is_kept = match verdict {
-            KafkaVerdict::Keep => {
-                if let Some(rewriter) = &mut rewriter {
-                    rewriter.keep(&records);
-                }
-                continue;
+        match verdict {
+            KafkaVerdict::Keep => rewriter.keep(&records),
+            KafkaVerdict::Change => {
+                let is_ciphertext = location.is_produced && policy_record.has_passed_encryption;
+                rewriter.count_incompressible(if is_ciphertext { value_bytes } else { 0 });
+                move_from_policy_record(&mut policy_record, &mut record);
+                rewriter.replace(&records, &record).map_err(unwritable)?;
             }
-            KafkaVerdict::Change => true,
-            KafkaVerdict::Drop if !location.is_produced => false,
+            KafkaVerdict::Drop if !location.is_produced => rewriter.remove(&records),
             KafkaVerdict::Drop => return Err(reject(NOT_PRODUCIBLE.to_owned())),
             KafkaVerdict::Reject(reason) => return Err(reject(reason)),
-            KafkaVerdict::Undecided => {
-                // Continues, so that the steps can fetch all missing data at once.
-                is_undecided = true;
-                continue;
-            }
-        };
-        let rewriter = rewriter.get_or_insert_with(new_rewriter);
-        if is_kept {
-            let is_ciphertext = location.is_produced && policy_record.has_passed_encryption;
-            rewriter.count_incompressible(if is_ciphertext { value_bytes } else { 0 });
-            move_from_policy_record(&mut policy_record, &mut record);
-            rewriter.add(&record).map_err(unwritable)?;
+            // The loop continues, so that the steps can fetch all missing data at once.
+            KafkaVerdict::Undecided => is_undecided = true,
         }
     }
     if is_undecided {
         budget.is_undecided = true;
         return Err(RecordsRejection::undecided(location.is_produced));
     }
-    let rewritten = rewriter.map(|rewriter| rewriter.finish(batch));
-    rewritten.transpose().map_err(unwritable)
+    rewriter.finish(batch).map_err(unwritable)
 }
 
 /// Moves a record's content into the policies' representation.

@@ -59,16 +59,17 @@ pub(super) fn finish(
     content: &[u8],
     compression: Compression,
 ) -> Result<Bytes, RecordError> {
-    let bytes = compression
+    let mut bytes = compression
         .compress(content, header)
         .map_err(|_reason| RecordError::Corrupt(compression))?;
-    set_length_and_checksum(bytes)
+    set_length_and_checksum(&mut bytes)?;
+    Ok(bytes.into())
 }
 
-pub(super) fn set_length_and_checksum(mut bytes: Vec<u8>) -> Result<Bytes, RecordError> {
+pub(super) fn set_length_and_checksum(bytes: &mut [u8]) -> Result<(), RecordError> {
     let length = i32::try_from(bytes.len() - LENGTH_END).map_err(|_long| RecordError::Malformed)?;
     bytes[LENGTH_END - 4..LENGTH_END].copy_from_slice(&length.to_be_bytes());
     let checksum = crc32c::crc32c(&bytes[CHECKED..]);
     bytes[CHECKSUM..CHECKED].copy_from_slice(&checksum.to_be_bytes());
-    Ok(bytes.into())
+    Ok(())
 }

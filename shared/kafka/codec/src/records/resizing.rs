@@ -30,7 +30,10 @@ impl Batch {
             .map_err(|_reason| RecordError::Corrupt(codec))?;
         let attributes = (self.attributes() & !COMPRESSION_BITS) | used as i16;
         bytes[CHECKED..CHECKED + 2].copy_from_slice(&attributes.to_be_bytes());
-        set_length_and_checksum(bytes).map(|bytes| Self { bytes })
+        set_length_and_checksum(&mut bytes)?;
+        Ok(Self {
+            bytes: bytes.into(),
+        })
     }
 
     /// Measures its largest record.

@@ -1,57 +1,79 @@
 //! Rebuilds a batch with changed records.
 
-use bytes::Bytes;
-
 use super::batch::{CHECKED, COMPRESSION_BITS, COUNT, HEADER_BYTES, LAST_OFFSET_DELTA};
-use super::builder::{finish, set_length_and_checksum};
+use super::builder::set_length_and_checksum;
 use super::{Batch, Compression, Record, RecordError, Records};
 
 /// Builds a new batch with the same header. Records keep their offsets, so there may be gaps, as
 /// after log compaction. Consumers continue after the batch's last offset, even if it has no
 /// records left.
+///
+/// It appends to the caller's buffer, so that the batches of a partition need no joining. It writes nothing before the
+/// first change. Unless [`Self::finish`] succeeds, the caller has to discard what was appended.
 #[derive(Debug)]
-pub struct BatchRewriter {
-    /// Room for the header, and the records.
-    content: Vec<u8>,
+pub struct BatchRewriter<'o> {
+    out: &'o mut Vec<u8>,
+    /// Where the batch begins in `out`.
+    start: usize,
     incompressible_bytes: usize,
     count: u32,
     last_delta: Option<i32>,
     bytes_max: usize,
 }
 
-impl BatchRewriter {
-    /// Starts with all records before the last one read, unchanged. The batch may grow to
-    /// `bytes_max` bytes before compression.
+impl<'o> BatchRewriter<'o> {
+    /// Starts a batch that may grow to `bytes_max` bytes before compression.
     #[must_use]
-    pub fn before_last(records: &Records, bytes_max: usize) -> Self {
-        let (before, count) = records.before_last();
-        // With room for the usual growth, which would otherwise copy the batch and double its memory.
-        let mut content = Vec::with_capacity(HEADER_BYTES + records.bytes() + records.bytes() / 4);
-        content.extend_from_slice(&[0; HEADER_BYTES]);
-        content.extend_from_slice(before);
+    pub fn new(out: &'o mut Vec<u8>, bytes_max: usize) -> Self {
         Self {
-            content,
+            start: out.len(),
+            out,
             incompressible_bytes: 0,
-            count,
+            count: 0,
             last_delta: None,
             bytes_max,
         }
     }
 
-    /// Appends the last record read, unchanged.
-    pub fn keep(&mut self, records: &Records) {
-        self.content.extend_from_slice(records.last());
-        self.count += 1;
+    /// Returns the capacity for rewriting so many bytes, with room for the usual growth, which would otherwise copy them.
+    #[must_use]
+    pub fn capacity_for(bytes: usize) -> usize {
+        bytes + bytes / 4
     }
 
-    /// Adds a record.
+    fn written(&self) -> usize {
+        self.out.len() - self.start
+    }
+
+    /// Keeps the last record read as it is.
+    pub fn keep(&mut self, records: &Records) {
+        if self.written() > 0 {
+            self.out.extend_from_slice(records.last());
+            self.count += 1;
+        }
+    }
+
+    /// Leaves out the last record read.
+    pub fn remove(&mut self, records: &Records) {
+        if self.written() == 0 {
+            let (before, count) = records.before_last();
+            self.out
+                .reserve(Self::capacity_for(HEADER_BYTES + records.bytes()));
+            self.out.extend_from_slice(&[0; HEADER_BYTES]);
+            self.out.extend_from_slice(before);
+            self.count = count;
+        }
+    }
+
+    /// Puts `record` in the place of the last record read.
     ///
     /// # Errors
     /// The batch has become too long.
-    pub fn add(&mut self, record: &Record) -> Result<(), RecordError> {
-        record.write(&mut self.content);
+    pub fn replace(&mut self, records: &Records, record: &Record) -> Result<(), RecordError> {
+        self.remove(records);
+        record.write(self.out);
         self.count += 1;
-        match self.content.len() - HEADER_BYTES > self.bytes_max {
+        match self.written() - HEADER_BYTES > self.bytes_max {
             true => Err(RecordError::TooLarge(self.bytes_max)),
             false => Ok(()),
         }
@@ -62,22 +84,33 @@ impl BatchRewriter {
         self.incompressible_bytes += bytes;
     }
 
-    /// Ends the batch's offsets before a record, so that a consumer fetches that one next.
+    /// Ends the batch's offsets before a removed record, so that a consumer fetches that one next.
     pub fn end_before(&mut self, record: &Record) {
         self.last_delta = Some(record.offset_delta.saturating_sub(1));
     }
 
-    /// Builds the new batch, with the header and compression of `batch`.
+    /// Completes the new batch, with the header and compression of `batch`. Returns its size, or `None` if nothing has changed.
     ///
     /// # Errors
     /// The batch would exceed the maximum size.
-    pub fn finish(self, batch: &Batch) -> Result<Bytes, RecordError> {
+    pub fn finish(self, batch: &Batch) -> Result<Option<usize>, RecordError> {
+        if self.written() == 0 {
+            return Ok(None);
+        }
         let compression = match self.count {
             0 => Compression::None,
-            _ if self.incompressible_bytes >= self.content.len() / 4 * 3 => Compression::None,
+            _ if self.incompressible_bytes >= self.written() / 4 * 3 => Compression::None,
             _ => batch.compression()?,
         };
-        let mut bytes = self.content;
+        if compression != Compression::None {
+            let content_start = self.start + HEADER_BYTES;
+            let compressed = compression
+                .compress(&self.out[content_start..], Vec::new())
+                .map_err(|_reason| RecordError::Corrupt(compression))?;
+            self.out.truncate(content_start);
+            self.out.extend_from_slice(&compressed);
+        }
+        let bytes = &mut self.out[self.start..];
         bytes[..HEADER_BYTES].copy_from_slice(&batch.bytes()[..HEADER_BYTES]);
         bytes[COUNT..HEADER_BYTES].copy_from_slice(&self.count.to_be_bytes());
         if let Some(delta) = self.last_delta {
@@ -86,14 +119,8 @@ impl BatchRewriter {
         if compression == Compression::None {
             let attributes = batch.attributes() & !COMPRESSION_BITS;
             bytes[CHECKED..CHECKED + 2].copy_from_slice(&attributes.to_be_bytes());
-            // A filter may have left little, and only the length counts against the API's memory.
-            if bytes.len() < bytes.capacity() / 2 {
-                bytes.shrink_to_fit();
-            }
-            return set_length_and_checksum(bytes);
         }
-        let mut compressed = Vec::with_capacity(bytes.len());
-        compressed.extend_from_slice(&bytes[..HEADER_BYTES]);
-        finish(compressed, &bytes[HEADER_BYTES..], compression)
+        set_length_and_checksum(bytes)?;
+        Ok(Some(bytes.len()))
     }
 }

@@ -74,25 +74,22 @@ fn read(batch: &Batch) -> Result<Vec<Record>, RecordError> {
 /// Rewrites a batch, keeping the records for which `change` returns true.
 fn rewritten(batch: &Batch, mut change: impl FnMut(&mut Record) -> bool) -> Bytes {
     let mut records = batch.records(BYTES_MAX).unwrap();
-    let mut rewriter = None;
+    let mut out = b"an earlier batch".to_vec();
+    let mut rewriter = BatchRewriter::new(&mut out, BYTES_MAX);
     let mut record = Record::default();
     while records.read(&mut record).unwrap() {
         let before = record.clone();
         let is_kept = change(&mut record);
         if is_kept && record == before {
-            if let Some(rewriter) = &mut rewriter {
-                BatchRewriter::keep(rewriter, &records);
-            }
-            continue;
-        }
-        let rewriter =
-            rewriter.get_or_insert_with(|| BatchRewriter::before_last(&records, BYTES_MAX));
-        if is_kept {
-            rewriter.add(&record).unwrap();
+            rewriter.keep(&records);
+        } else if is_kept {
+            rewriter.replace(&records, &record).unwrap();
+        } else {
+            rewriter.remove(&records);
         }
     }
-    match rewriter {
-        Some(rewriter) => rewriter.finish(batch).unwrap(),
+    match rewriter.finish(batch).unwrap() {
+        Some(size) => Bytes::from(out.split_off(out.len() - size)),
         None => batch.bytes().clone(),
     }
 }
@@ -300,8 +297,9 @@ fn rewritten_batch_size_is_limited() {
     let mut record = Record::default();
     records.read(&mut record).unwrap();
     record.value = Some(vec![0; 1000].into());
-    let mut rewriter = BatchRewriter::before_last(&records, 2100);
-    let added = [(); 3].map(|()| rewriter.add(&record));
+    let mut out = vec![0; 1000];
+    let mut rewriter = BatchRewriter::new(&mut out, 2100);
+    let added = [(); 3].map(|()| rewriter.replace(&records, &record));
     assert_eq!(added, [Ok(()), Ok(()), Err(RecordError::TooLarge(2100))]);
 }
 
@@ -312,10 +310,12 @@ fn a_batch_of_mostly_ciphertext_is_not_compressed() {
     for (bytes, expected) in [(500, Compression::Gzip), (1000, Compression::None)] {
         let (mut records, mut record) = (batch.records(BYTES_MAX).unwrap(), Record::default());
         records.read(&mut record).unwrap();
-        let mut rewriter = BatchRewriter::before_last(&records, BYTES_MAX);
-        rewriter.add(&record).unwrap();
+        let mut output = Vec::new();
+        let mut rewriter = BatchRewriter::new(&mut output, BYTES_MAX);
+        rewriter.replace(&records, &record).unwrap();
         rewriter.count_incompressible(bytes);
-        let output = rewriter.finish(&batch).unwrap();
+        rewriter.finish(&batch).unwrap();
+        let output = Bytes::from(output);
         assert_eq!(only_batch(&output).compression(), Ok(expected));
         assert_eq!(decoded(output), input);
     }

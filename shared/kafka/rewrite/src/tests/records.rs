@@ -184,6 +184,26 @@ fn consumers_miss_records_and_no_offsets() {
 }
 
 #[test]
+fn changed_batches_keep_their_place_and_abandoned_ones_leave_nothing() {
+    for (second, last, count) in [
+        ("mark", "wait", 3),
+        ("mark", "refuse", 4),
+        ("b", "wait", 3),
+        ("b", "refuse", 4),
+    ] {
+        let (found, error) = fetched(&[
+            batch(0, &["a"], false),
+            batch(1, &[second], false),
+            batch(2, &["c"], false),
+            batch(3, &["mark", last], false),
+        ]);
+        let values = ["a", second, "c", "mark"].map(Bytes::from);
+        let expected = Vec::from_iter((0_i64..count).zip(values));
+        assert_eq!((found, error), (expected, 0), "{second}, {last}");
+    }
+}
+
+#[test]
 fn untouched_batch_is_forwarded_unchanged() {
     let records = [batch(0, &["a", "b"], false), batch(2, &["drop"], true)];
     let mut partition = partition(Direction::Response, ApiKey::FETCH, &records);
