@@ -483,6 +483,15 @@ impl Rewriter {
         Ok(ResponseAction::Forward(frame))
     }
 
+    /// Returns true if the response to a request cannot be streamed, whatever it contains.
+    #[must_use]
+    pub fn needs_whole_response(&self, pending: &PendingRequest) -> bool {
+        pending.key != ApiKey::FETCH
+            || pending.client_version != pending.version
+            || pending.rejected.is_some()
+            || self.records.inspects_fetched()
+    }
+
     /// Starts to stream a response of `length` bytes, of which `prefix` has arrived. Returns `None`
     /// if more bytes are needed first, or if the response cannot be streamed and is for
     /// [`Rewriter::response`].
@@ -492,11 +501,7 @@ impl Rewriter {
         prefix: &Bytes,
         length: usize,
     ) -> Option<StreamedFetch> {
-        let is_needed_whole = pending.key != ApiKey::FETCH
-            || pending.client_version != pending.version
-            || pending.rejected.is_some()
-            || self.records.inspects_fetched();
-        if is_needed_whole {
+        if self.needs_whole_response(pending) {
             return None;
         }
         let (mut head, cursor) = FetchHead::read(prefix, pending.version).ok()?;

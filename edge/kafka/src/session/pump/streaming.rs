@@ -68,8 +68,8 @@ impl Pump<'_> {
         if length < STREAMED_BYTES_MIN || from_broker.buffered_len() > PREFIX_BYTES_MAX {
             return Ok(false);
         }
-        let prefix = Bytes::copy_from_slice(from_broker.partial_frame());
-        let Some((mut response, throttle_ms)) = self.start_stream(&prefix, length) else {
+        let prefix = from_broker.partial_frame();
+        let Some((mut response, throttle_ms)) = self.start_stream(prefix, length) else {
             return Ok(false);
         };
         let pause = self.charge_fetched(length).await?;
@@ -125,7 +125,7 @@ impl Pump<'_> {
 
     /// Starts streaming the next response, if possible, and returns its remaining throttle time in
     /// milliseconds.
-    fn start_stream(&self, prefix: &Bytes, length: usize) -> Option<(StreamedFetch, u32)> {
+    fn start_stream(&self, prefix: &[u8], length: usize) -> Option<(StreamedFetch, u32)> {
         let mut queue = self.in_flight.borrow_mut();
         let Some(InFlight::Broker {
             pending, started, ..
@@ -133,11 +133,15 @@ impl Pump<'_> {
         else {
             return None;
         };
-        if self.usage_application.is_some() || correlation(prefix) != Ok(pending.correlation) {
+        let mut rewriter = self.rewriter.borrow_mut();
+        if self.usage_application.is_some() || rewriter.needs_whole_response(pending) {
             return None;
         }
-        let mut rewriter = self.rewriter.borrow_mut();
-        let response = rewriter.stream(pending, prefix, length)?;
+        let prefix = Bytes::copy_from_slice(prefix);
+        if correlation(&prefix) != Ok(pending.correlation) {
+            return None;
+        }
+        let response = rewriter.stream(pending, &prefix, length)?;
         let took_ms = u32::try_from(started.elapsed().as_millis()).unwrap_or(u32::MAX);
         Some((response, pending.throttle_ms.saturating_sub(took_ms)))
     }
