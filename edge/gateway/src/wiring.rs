@@ -98,6 +98,7 @@ fn kafka(config: &Config) -> KafkaSettings {
             connections_max: listen.connections_max,
             ..KafkaLimits::default()
         },
+        history_file: config.data_dir.join("kafka-clusters.json"),
         threads: config.workers,
     }
 }

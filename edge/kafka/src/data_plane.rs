@@ -1,6 +1,6 @@
 //! Kafka as a [`DataPlane`].
 
-use std::{net::SocketAddr, sync::Arc, time::Instant};
+use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Instant};
 
 use prometheus_client::registry::Registry;
 use serde_json::json;
@@ -41,6 +41,8 @@ pub struct KafkaSettings {
     pub limits: KafkaLimits,
     /// Number of threads that serve connections.
     pub threads: usize,
+    /// Where the edge remembers the cluster of each API.
+    pub history_file: PathBuf,
 }
 
 /// Serves native Kafka APIs.
@@ -57,8 +59,8 @@ impl KafkaDataPlane {
     #[must_use]
     pub fn new(settings: KafkaSettings, sessions: KafkaSessions) -> Self {
         Self {
+            live: Arc::new(KafkaLive::with_history(settings.history_file.clone())),
             settings,
-            live: Arc::default(),
             metrics: KafkaMetrics::default(),
             sessions,
         }

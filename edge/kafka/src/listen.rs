@@ -30,7 +30,7 @@ use tidegate_edge_transport::{
     trusted_proxies::TrustedProxies,
 };
 use tidegate_kafka_codec::Text;
-use tidegate_policy::budget::Resource;
+use tidegate_policy::{Services, budget::Resource};
 use tokio::{net::TcpListener, sync::mpsc, task::LocalSet};
 use tokio_util::{
     sync::CancellationToken,
@@ -42,7 +42,7 @@ use crate::{
     cluster::{BrokerDiscovery, Cluster, DiscoveryRequest, monitor},
     limits::KafkaLimits,
     metrics::{KafkaMetrics, RejectReason},
-    routes::{AdvertisedListeners, KafkaLive, OpenedPort, PlainPorts, Ports},
+    routes::{AdvertisedListeners, KafkaApi, KafkaLive, OpenedPort, PlainPorts, Ports},
     session::{Server, serve},
     sessions::KafkaSessions,
     throttle::Throttles,
@@ -336,6 +336,7 @@ fn run_acceptor(
                 never,
             ));
         }
+        tokio::task::spawn_local(Arc::clone(&parts.live).save_history());
         let mut changes = parts.live.changes();
         let mut clusters = HashMap::<usize, AbortOnDropHandle<()>>::new();
         loop {
@@ -350,12 +351,9 @@ fn run_acceptor(
             }
             clusters.retain(|number, _| wanted.contains_key(number));
             for (number, api) in wanted {
-                clusters.entry(number).or_insert_with(|| {
-                    let cluster = Arc::clone(&api.cluster);
-                    let refresh =
-                        monitor(cluster, api.id.clone(), services.for_api(api.id.as_str()));
-                    AbortOnDropHandle::new(tokio::task::spawn_local(refresh))
-                });
+                clusters
+                    .entry(number)
+                    .or_insert_with(|| spawn_monitor(api, &parts.live, &services));
             }
             tokio::select! {
                 _ = changes.changed() => {}
@@ -373,6 +371,19 @@ fn run_acceptor(
         }
     };
     LocalSet::new().block_on(&runtime, acceptor)
+}
+
+fn spawn_monitor(
+    api: &KafkaApi,
+    live: &Arc<KafkaLive>,
+    services: &Services,
+) -> AbortOnDropHandle<()> {
+    let (live, id) = (Arc::clone(live), api.id.clone());
+    let services = services.for_api(id.as_str());
+    let task = monitor(Arc::clone(&api.cluster), id.clone(), services, move || {
+        live.check_cluster(id.as_str());
+    });
+    AbortOnDropHandle::new(tokio::task::spawn_local(task))
 }
 
 async fn accept_all(

@@ -66,3 +66,26 @@ fn producers_and_groups_lose_nothing_when_their_api_switches_clusters() -> anyho
     assert!(command.arg(settings.to_string()).status()?.success());
     Ok(())
 }
+
+#[test]
+#[ignore = "starts two clusters, and waits for two switches"]
+fn a_switch_fences_open_transactions_and_share_consumers_go_on() -> anyhow::Result<()> {
+    let clusters = [Kafka::start(&[1])?, Kafka::start(&[5])?];
+    let gateway = Gateway::start()?;
+    let client = gateway.plain(9092);
+    let source = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/tests/kafka/clients/Switching.java"
+    );
+    let mut command = client.program_within("900", &["java", "-cp", &class_path()?])?;
+    command
+        .args(quick_jvm_options()?)
+        .args([source, client.servers.as_str()])
+        .args(clusters.iter().map(|it| it.bootstrap(Listener::Plaintext)))
+        .arg(NativeApi::open("orders", "SERVERS".to_owned()).definition())
+        .args([TIDEGATE.as_str(), "--endpoints"])
+        .arg(gateway.system.endpoints_file())
+        .args(["apply", "-f", "-", "--deploy", "--wait"]);
+    assert!(command.status()?.success());
+    Ok(())
+}

@@ -26,6 +26,8 @@ pub(super) struct Brokers {
     common: Option<Arc<ApiVersions>>,
     /// The cluster ID, once an authenticated connection has seen it.
     cluster_id: Option<Text>,
+    /// Whether one of the edge's own `Metadata` requests has succeeded.
+    pub(super) has_metadata: bool,
 }
 
 /// State of the broker at an address.
@@ -48,6 +50,7 @@ impl Brokers {
             states: HashMap::default(),
             common: None,
             cluster_id: None,
+            has_metadata: false,
         }
     }
 

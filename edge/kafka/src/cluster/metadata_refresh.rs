@@ -215,8 +215,14 @@ fn apply_metadata(brokers: &mut Brokers, metadata: &Struct, address: &Address) -
         }
     }
     brokers.retain(&nodes);
+    brokers.has_metadata = true;
     if let Some(id) = metadata.text("ClusterId") {
         brokers.set_cluster_id(id);
+        // A bootstrap server may have been down when it was added.
+        let listed = Vec::from_iter(nodes.iter().filter_map(|node| brokers.address(*node)));
+        for member in listed.iter().chain([address]) {
+            brokers.bootstrap.learn_id(member, id);
+        }
     }
     let mut reached = nodes.into_iter();
     let reached = reached.find(|node| brokers.address(*node).as_ref() == Some(address));

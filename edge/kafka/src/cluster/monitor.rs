@@ -15,8 +15,19 @@ use super::{
 /// The most bootstrap servers that are compared.
 const COMPARED_MAX: usize = 32;
 
-/// Runs until it is dropped.
-pub(crate) async fn monitor(cluster: Arc<Cluster>, api: ApiId, services: Services) {
+/// Runs until it is dropped, and calls `refreshed` whenever the metadata may have changed.
+pub(crate) async fn monitor(
+    cluster: Arc<Cluster>,
+    api: ApiId,
+    services: Services,
+    refreshed: impl Fn(),
+) {
+    let mut refreshes = cluster.refreshes.subscribe();
+    let notifying = async {
+        while refreshes.changed().await.is_ok() {
+            refreshed();
+        }
+    };
     let refreshing = Box::pin(refresh_loop(
         Arc::clone(&cluster),
         api.clone(),
@@ -24,6 +35,7 @@ pub(crate) async fn monitor(cluster: Arc<Cluster>, api: ApiId, services: Service
     ));
     tokio::join!(
         refreshing,
+        notifying,
         Box::pin(compare_servers(&cluster, &api, &services))
     );
 }

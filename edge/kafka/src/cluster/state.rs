@@ -41,6 +41,8 @@ pub(crate) struct Cluster {
     configuration: KafkaEndpointConfiguration,
     /// Shared by the successive configurations of one cluster.
     lineage: u64,
+    /// Whether its bootstrap servers come from an expression, and so can change without a deployment.
+    pub(crate) has_expression: bool,
     /// `None` without TLS.
     pub(super) certificates: Option<Arc<Certificates>>,
     pub(super) login: Login,
@@ -82,6 +84,7 @@ impl Cluster {
                 format!("found {servers:?}, expected {expected}"),
             )
         })?;
+        let has_expression = configuration.bootstrap_servers.trim() != servers;
         configuration.bootstrap_servers = servers;
         let login = Login::compile(&configuration.sasl, path, scope)?;
         let is_same = |existing: &&Arc<Self>| {
@@ -105,6 +108,7 @@ impl Cluster {
             configuration,
             brokers: Mutex::new(brokers),
             lineage: previous.map_or_else(rand::random, |it| it.lineage),
+            has_expression,
             round_robin: AtomicUsize::new(rand::random_range(0..1024)),
             topics: Mutex::default(),
             settings: Mutex::default(),
@@ -121,7 +125,7 @@ impl Cluster {
         &self.configuration.bootstrap_servers
     }
 
-    /// Whether no switch of clusters lies between the two.
+    /// Whether their bootstrap servers show no switch between the two.
     pub(crate) fn continues(&self, other: &Self) -> bool {
         self.lineage == other.lineage
     }
@@ -132,17 +136,21 @@ impl Cluster {
         brokers.bootstrap.members(brokers.cluster_id())
     }
 
-    /// Whether other bootstrap servers still lead to it. While it is down, any new server could lead elsewhere.
+    /// Whether other bootstrap servers still lead to it. If one of them leads elsewhere, the cluster ID shows that later.
     fn is_reached_by(&self, servers: &[Address]) -> bool {
         let members = self.members();
-        let is_down = matches!(
-            *self.refresh_fault.lock(),
-            Some(ServingFault::Unreachable(_))
-        );
-        match is_down && self.id().is_some() {
-            true => servers.iter().all(|it| contains(&members, it)),
-            false => servers.iter().any(|it| contains(&members, it)),
-        }
+        servers.iter().any(|it| contains(&members, it))
+    }
+
+    /// Whether a broker has told the cluster's ID, or has sent metadata without one.
+    pub(crate) fn is_identified(&self) -> bool {
+        self.id().is_some() || self.brokers.lock().has_metadata
+    }
+
+    /// Waits briefly until it [is identified](Self::is_identified), and returns whether it is.
+    pub(crate) async fn identify(&self) -> bool {
+        let identified = || self.is_identified().then_some(());
+        self.find_or_refresh(identified).await.is_some()
     }
 
     /// The cluster's ID, once a broker has told it.
@@ -260,6 +268,11 @@ impl Cluster {
         }
         // Copied: the text is a slice of its frame, and would keep the whole frame alive.
         topics.insert(id, Text::from_string(name.as_str().to_owned()));
+    }
+
+    /// Forgets all topic IDs, which may be those of another cluster.
+    pub(crate) fn forget_topics(&self) {
+        self.topics.lock().clear();
     }
 
     /// Whether brokers auto-create topics; `false` if unknown.

@@ -1,5 +1,6 @@
 //! Which API a connection reaches: the compiled routes, their ports, and the version that is active.
 
+mod history;
 mod live;
 mod moves;
 mod port_claims;

@@ -4,7 +4,6 @@ use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     net::SocketAddr,
     sync::Arc,
-    time::Duration,
 };
 
 use ahash::RandomState;
@@ -25,12 +24,11 @@ use tidegate_model::{
     api::{Api, ApiKind, KafkaListener, Listener, NATIVE_KAFKA},
 };
 
-use super::{live::KafkaLive, moves, port_claims::PortClaims};
+use super::{history::restart_if_recent, live::KafkaLive, moves, port_claims::PortClaims};
 use crate::{
     authentication::{Access, ApiKeys},
     cluster::Cluster,
     fingerprint::ConfigFingerprints,
-    limits::STALE_METADATA_PERIOD,
     naming::{HostPatterns, ParsedName},
     steps::Steps,
 };
@@ -59,7 +57,7 @@ impl AdvertisedListeners {
 }
 
 /// The native APIs of one configuration. Immutable; shared by all connections.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct KafkaRoutes {
     apis: BTreeMap<String, Arc<KafkaApi>>,
     /// By the host of the definition.
@@ -95,6 +93,8 @@ pub struct KafkaApi {
     pub(crate) switched_ms: Option<u64>,
     /// The time of that switch according to the control plane.
     published_switch_ms: Option<u64>,
+    /// The time of a move that the edge has only assumed, because it started later.
+    missed_move_ms: Option<u64>,
     /// The number of its endpoints, for all tenants.
     endpoint_count: usize,
     /// The name of the endpoint in use.
@@ -139,8 +139,7 @@ impl KafkaApi {
 
     /// Whether the edge may have started after the latest move, which can be a switch that was not published.
     pub(crate) fn has_missed_move(&self) -> bool {
-        self.moved_ms
-            .is_some_and(|it| it <= self.object.deployed_ms)
+        self.moved_ms.is_some() && self.moved_ms == self.missed_move_ms
     }
 
     /// Whether its clients may come from another cluster, or go to one.
@@ -165,8 +164,7 @@ impl KafkaApi {
     /// Returns [`Self::moved_ms`] for the version that follows `previous`, apart from switches.
     fn last_move_ms(&self, previous: Option<&Arc<Self>>) -> Option<u64> {
         let Some(previous) = previous else {
-            // An edge that has just started does not know what the latest deployment changed.
-            return (self.object.deployment_number > 1).then_some(self.object.deployed_ms);
+            return self.missed_move_ms;
         };
         let may_have_new_names = (self.can_rename || previous.can_rename)
             && (self.fingerprint != previous.fingerprint
@@ -174,19 +172,26 @@ impl KafkaApi {
         may_have_new_names.then(now_ms).or(previous.moved_ms)
     }
 
+    /// An edge that has just started does not know what the latest deployment changed. Without a history, it does not
+    /// know either whether an expression had other servers until then.
+    fn assumed_move_ms(&self, live: &KafkaLive) -> Option<u64> {
+        let deployed_ms = self.object.deployed_ms;
+        let started_ms = live
+            .history_since_ms
+            .filter(|it| self.cluster.has_expression && deployed_ms < *it);
+        started_ms.or((self.object.deployment_number > 1).then_some(deployed_ms))
+    }
+
     /// Sets the times of moves and switches for the version that follows `previous`.
-    fn follow(&mut self, previous: Option<&Arc<Self>>, shared: &SharedObjects) {
+    fn follow(&mut self, previous: Option<&Arc<Self>>, shared: &SharedObjects, live: &KafkaLive) {
         let times = shared.switch_times.get(self.id.as_str());
         self.published_switch_ms = times.and_then(|it| it.of(&self.tenant));
-        let now = now_ms();
+        self.missed_move_ms =
+            previous.map_or_else(|| self.assumed_move_ms(live), |it| it.missed_move_ms);
         let unseen = match previous {
-            Some(it) if !self.cluster.continues(&it.cluster) => Some(now),
+            Some(it) if !self.cluster.continues(&it.cluster) => Some(now_ms()),
             Some(it) if it.published_switch_ms == self.published_switch_ms => None,
-            // Clients may have been waiting for this edge, so a recent switch begins now for them.
-            _ => self.published_switch_ms.map(|ms| {
-                let age = Duration::from_millis(now.saturating_sub(ms));
-                if age < STALE_METADATA_PERIOD { now } else { ms }
-            }),
+            _ => self.published_switch_ms.map(restart_if_recent),
         };
         self.switched_ms = unseen.max(previous.and_then(|it| it.switched_ms));
         self.moved_ms = self.last_move_ms(previous).max(self.switched_ms);
@@ -222,6 +227,13 @@ impl KafkaRoutes {
 
     pub(crate) fn apis(&self) -> impl Iterator<Item = &Arc<KafkaApi>> {
         self.apis.values()
+    }
+
+    /// Replaces the version that has the same ID and host.
+    pub(super) fn replace(&mut self, api: KafkaApi) {
+        let api = Arc::new(api);
+        self.hosts.insert(api.host.clone(), Arc::clone(&api));
+        self.apis.insert(api.id.as_str().to_owned(), api);
     }
 }
 
@@ -283,7 +295,7 @@ pub fn compile(
         }
         let sources = subscribed.remove(id.as_str()).unwrap_or_default();
         api.subscriptions = subscriptions(sources, &api.subscriptions);
-        api.follow(existing, &snapshot.shared);
+        api.follow(existing, &snapshot.shared, live);
         let (access_config, subscriptions) = (
             Arc::clone(&api.access_config),
             Arc::clone(&api.subscriptions),
@@ -421,6 +433,7 @@ fn compile_api(
             moved_ms: None,
             switched_ms: None,
             published_switch_ms: None,
+            missed_move_ms: None,
             endpoint_count: api.kafka_endpoints().count(),
             endpoint,
             tenant: node.tenant.as_deref().unwrap_or_default().into(),

@@ -1,4 +1,4 @@
-//! Finds out whether a closing connection's topic names will lead to other logs when its client reconnects.
+//! Finds out whether a client's topic names lead to other logs when it reconnects.
 
 use std::sync::Arc;
 
@@ -9,11 +9,37 @@ use tidegate_policy::KafkaConnection;
 use super::server::Server;
 use crate::{
     authentication::{AuthenticatedClient, Authentication},
+    close_reason::CloseReason,
+    cluster::{BrokerConnection, find_brokers},
     members::Destination,
     routes::KafkaApi,
 };
 
 impl Server {
+    /// Fails if the cluster turns out to be another one, before any request of the client reaches it.
+    pub(super) async fn verify_cluster(
+        &self,
+        api: &KafkaApi,
+        upstream: &mut BrokerConnection,
+    ) -> Result<(), CloseReason> {
+        let (id, cluster) = (api.id.as_str(), &api.cluster);
+        if !cluster.is_identified()
+            && (api.has_other_clusters() || self.live.check_cluster(id).id.is_some())
+        {
+            let is_identified = match cluster.login().has_own_credentials() {
+                true => cluster.identify().await,
+                false => find_brokers(cluster, upstream).await.is_ok(),
+            };
+            if !is_identified {
+                return Err(CloseReason::ClusterUnreachable);
+            }
+        }
+        match self.live.check_cluster(id).switched_ms > api.switched_ms {
+            true => Err(CloseReason::Replaced),
+            false => Ok(()),
+        }
+    }
+
     /// Returns where the client's next connection leads; `None` if it will be rejected.
     pub(super) fn destination(
         &self,

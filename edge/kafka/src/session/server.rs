@@ -381,6 +381,7 @@ impl Server {
             .log_in(&mut upstream, &self.api_worker(api).worker.services)
             .await;
         let lifetime = lifetime.map_err(|error| failed(&error))?;
+        self.verify_cluster(api, &mut upstream).await?;
         if let Some(node) = node
             && !api.cluster.is_at(node, &upstream.address)
         {

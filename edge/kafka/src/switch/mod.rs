@@ -4,6 +4,8 @@
 mod leader_epochs;
 mod producers;
 mod sequences;
+mod share_fetches;
+mod transactions;
 
 use tidegate_kafka_codec::{Struct, Value};
 
@@ -11,6 +13,8 @@ use self::sequences::Sequences;
 pub(crate) use self::{
     leader_epochs::{clear_assumed_epochs, hide_leader_epochs},
     producers::{replace_producer_id, translate_producer_ids},
+    share_fetches::reject_topic_ids,
+    transactions::{Issuer, ProducerTag},
 };
 
 /// What one connection remembers.

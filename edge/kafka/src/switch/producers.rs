@@ -28,16 +28,13 @@ pub(crate) fn replace_producer_id(response: &mut Struct) {
 /// The producers of one API and tenant come from one cluster. Their new IDs must be the same on all edges and in all
 /// releases, so that the broker still recognises a retry.
 pub(crate) fn translate_producer_ids(request: &mut Struct, api: &str, tenant: &str) -> bool {
-    let origin = api.bytes().chain([0xff]).chain(tenant.bytes());
-    let digest = origin.fold(1_i64, |digest, byte| {
-        (digest ^ i64::from(byte)).wrapping_mul(FNV_PRIME)
-    });
+    let origin = digest(api.bytes().chain([0xff]).chain(tenant.bytes()));
     let mut is_changed = false;
     for data in elements(request, "TopicData").flat_map(|topic| elements(topic, "PartitionData")) {
         let Some(batch) = idempotent_batch(data).filter(|it| it.producer_id() < IDS.start) else {
             continue;
         };
-        let id = ((digest ^ batch.producer_id()) & i64::MAX) | IDS.start;
+        let id = ((origin ^ batch.producer_id()) & i64::MAX) | IDS.start;
         // The broker rejects a corrupt batch.
         if let Ok(records) = batch.with_producer_id(id) {
             data.set("Records", Value::Bytes(records));
@@ -47,12 +44,23 @@ pub(crate) fn translate_producer_ids(request: &mut Struct, api: &str, tenant: &s
     is_changed
 }
 
+/// A hash that is the same in all releases.
+pub(super) fn digest(bytes: impl Iterator<Item = u8>) -> i64 {
+    bytes.fold(1_i64, |digest, byte| {
+        (digest ^ i64::from(byte)).wrapping_mul(FNV_PRIME)
+    })
+}
+
 /// Returns the only batch of a `PartitionData` element, if it has a sequence number and no transaction.
 pub(super) fn idempotent_batch(data: &Struct) -> Option<Batch> {
+    only_batch(data).filter(|it| it.is_idempotent() && !it.is_transactional())
+}
+
+/// Returns the batch of a `PartitionData` element that has exactly one.
+pub(super) fn only_batch(data: &Struct) -> Option<Batch> {
     let records = data.get("Records")?.as_bytes()?;
     let Chunk::Batch(batch) = chunks(records).next()?.ok()? else {
         return None;
     };
-    let is_alone = batch.bytes().len() == records.len();
-    (is_alone && batch.is_idempotent() && !batch.is_transactional()).then_some(batch)
+    (batch.bytes().len() == records.len()).then_some(batch)
 }

@@ -15,6 +15,7 @@ use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpListener, TcpStream},
     sync::mpsc,
+    task::JoinHandle,
 };
 
 /// A broker, by default alone in its cluster. It handles the edge's metadata requests itself, and
@@ -23,6 +24,7 @@ pub(crate) struct Broker {
     pub(crate) address: SocketAddr,
     pub(crate) about: Arc<Mutex<BrokerMetadata>>,
     connections: mpsc::UnboundedReceiver<FrameStream>,
+    accepting: JoinHandle<()>,
 }
 
 /// Metadata that the broker reports.
@@ -91,7 +93,7 @@ impl Broker {
         }));
         let (sender, connections) = mpsc::unbounded_channel();
         let known = Arc::clone(&about);
-        tokio::spawn(async move {
+        let accepting = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 tokio::spawn(serve_connection(
                     FrameStream(stream),
@@ -104,7 +106,14 @@ impl Broker {
             address,
             about,
             connections,
+            accepting,
         }
+    }
+
+    /// Closes its port.
+    pub(crate) async fn stop(self) {
+        self.accepting.abort();
+        self.accepting.await.unwrap_err();
     }
 
     /// The next connection that an edge made for a client.

@@ -26,7 +26,7 @@ const OUT_OF_ORDER: i64 = 45;
 const UNKNOWN_PRODUCER: i64 = 59;
 
 /// Each endpoint has its broker's port as its name.
-fn api(brokers: &[&Broker]) -> Json {
+pub(crate) fn api(brokers: &[&Broker]) -> Json {
     let mut api = open_api("orders", brokers[0].address);
     let endpoints = brokers.iter().map(|it| {
         let configuration = json!({"bootstrapServers": it.address.to_string()});
@@ -37,7 +37,7 @@ fn api(brokers: &[&Broker]) -> Json {
 }
 
 /// Returns an edge that has just switched, and its new broker.
-async fn switched(rejoin_period: Duration) -> (Edge, Broker) {
+pub(crate) async fn switched(rejoin_period: Duration) -> (Edge, Broker) {
     let (old, new) = (Broker::start().await, Broker::start().await);
     let limits = KafkaLimits {
         rejoin_period,
@@ -49,13 +49,13 @@ async fn switched(rejoin_period: Duration) -> (Edge, Broker) {
 }
 
 /// Both ends of a connection through the edge.
-struct Connection {
+pub(crate) struct Connection {
     client: FrameStream,
     upstream: FrameStream,
 }
 
 impl Connection {
-    async fn open(edge: &Edge, broker: &mut Broker) -> Self {
+    pub(crate) async fn open(edge: &Edge, broker: &mut Broker) -> Self {
         let mut client = FrameStream::connect(edge.port_of("orders")).await;
         client.send(&crate::produce(9, 1, 0, 0)).await;
         let mut upstream = broker.accept().await;
@@ -64,7 +64,7 @@ impl Connection {
     }
 
     /// Returns the request that the broker gets, and the response that the client gets.
-    async fn exchange(
+    pub(crate) async fn exchange(
         &mut self,
         (key, version): (ApiKey, i16),
         ask: impl FnOnce(&mut Struct),
@@ -91,7 +91,7 @@ impl Connection {
         (batch.sequence(), code)
     }
 
-    async fn produce_as(
+    pub(crate) async fn produce_as(
         &mut self,
         (producer_id, producer_epoch): (i64, i16),
         sequence: i32,
@@ -128,7 +128,7 @@ impl Connection {
 }
 
 /// Sets a field of the only partition of the only topic.
-fn set(body: &mut Struct, [topics, partitions, field]: [&str; 3], value: Value) {
+pub(crate) fn set(body: &mut Struct, [topics, partitions, field]: [&str; 3], value: Value) {
     set_element(body, topics, |topic| {
         for name in ["Name", "Topic"] {
             topic.set(name, "orders".to_owned().into());
@@ -137,7 +137,7 @@ fn set(body: &mut Struct, [topics, partitions, field]: [&str; 3], value: Value) 
     });
 }
 
-fn get(body: &Struct, [topics, partitions, field]: [&str; 3]) -> Value {
+pub(crate) fn get(body: &Struct, [topics, partitions, field]: [&str; 3]) -> Value {
     let topic = body.structs(topics).next().unwrap();
     let partition = topic.structs(partitions).next().unwrap();
     partition.get(field).unwrap().clone()
@@ -248,8 +248,7 @@ async fn nothing_is_fetched_while_members_rejoin() {
     assert_fetch_waits(&edge).await;
 }
 
-async fn assert_fetch_waits(edge: &Edge) {
-    let mut client = FrameStream::connect(edge.port_of("orders")).await;
+pub(crate) async fn assert_fetch_waits(edge: &Edge) {
     let ask = |body: &mut Struct| {
         set(
             body,
@@ -257,8 +256,15 @@ async fn assert_fetch_waits(edge: &Edge) {
             Value::Int(30),
         )
     };
-    client.send(&request_frame(FETCH.0, FETCH.1, 1, ask)).await;
-    let body = response_body(&client.receive().await.unwrap(), FETCH.0, FETCH.1).unwrap();
+    let fetch = request_frame(FETCH.0, FETCH.1, 1, ask);
+    let mut frame = None;
+    // The edge closes the connections that it has accepted before it saw another cluster ID.
+    for _ in 0..2 {
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
+        client.send(&fetch).await;
+        frame = client.receive().await.or(frame);
+    }
+    let body = response_body(&frame.unwrap(), FETCH.0, FETCH.1).unwrap();
     assert_eq!(body.int("ErrorCode"), Some(0));
     assert_eq!(
         get(&body, ["Responses", "Partitions", "ErrorCode"]),
@@ -285,7 +291,7 @@ async fn an_edge_that_starts_after_the_only_endpoint_is_replaced_fences_commits(
     assert_commit_is_fenced(&edge, &mut broker).await;
 }
 
-async fn assert_commit_is_fenced(edge: &Edge, broker: &mut Broker) {
+pub(crate) async fn assert_commit_is_fenced(edge: &Edge, broker: &mut Broker) {
     let member = async {
         let mut client = FrameStream::connect(edge.port_of("orders")).await;
         let mut code = 0;
@@ -314,7 +320,8 @@ async fn only_producers_that_can_switch_get_ids_of_the_edge() {
     let transactional = Value::from("payments".to_owned());
     for (api, id, is_replaced) in [
         (&one, Value::Null, false),
-        (&two, transactional, false),
+        (&one, transactional.clone(), false),
+        (&two, transactional, true),
         (&two, Value::Null, true),
     ] {
         let edge = Edge::start(std::slice::from_ref(api), None, KafkaLimits::default());

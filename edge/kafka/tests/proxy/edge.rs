@@ -144,7 +144,6 @@ impl Edge {
             plain: Some(local),
             ..AdvertisedListeners::default()
         };
-        let live = Arc::new(KafkaLive::new());
         let metrics = KafkaMetrics::new();
         let sessions = KafkaSessions::default();
         let listen = tls.map(|tls| KafkaListen {
@@ -157,7 +156,7 @@ impl Edge {
             advertised,
             balancers: None,
             plain_host: None,
-            live: Arc::clone(&live),
+            live: Arc::new(KafkaLive::new()),
             metrics: metrics.clone(),
             sessions: sessions.clone(),
             access_log: None,
@@ -169,10 +168,10 @@ impl Edge {
         change(&mut parts);
         let edge = Self {
             advertised: parts.advertised.clone(),
+            live: Arc::clone(&parts.live),
             edge: KafkaEdge::start(parts).unwrap(),
             metrics,
             sessions,
-            live,
         };
         edge.deploy(definitions);
         edge

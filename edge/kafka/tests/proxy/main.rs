@@ -10,6 +10,7 @@ mod addresses;
 mod analytics;
 mod balancer;
 mod broker;
+mod cluster_ids;
 mod clusters;
 mod creation;
 mod delegation;

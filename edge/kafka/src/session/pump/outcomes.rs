@@ -23,7 +23,9 @@ impl Pump<'_> {
 
     /// Rewrites a request, and counts its records. It ends here if no broker will respond to it.
     pub(super) fn rewrite_request(&self, head: &RequestHead, frame: &Bytes) -> RequestAction {
-        let action = self.rewriter.borrow_mut().request(head, frame.clone());
+        let action = self
+            .rewrite_transactional(head, frame)
+            .unwrap_or_else(|| self.rewriter.borrow_mut().request(head, frame.clone()));
         if let Some(request) = DataRequest::of(head.key) {
             self.count_records(request);
             match &action {

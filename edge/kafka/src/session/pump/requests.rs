@@ -175,6 +175,9 @@ impl RequestLoop<'_, '_> {
                 self.flush(outbox).await?;
                 Box::pin(pump.postpone_fetch(&head, &frame)).await
             }
+            ApiKey::SHARE_FETCH if pump.may_have_switched() => {
+                Box::pin(self.forward_share_fetch(&head, frame, outbox)).await
+            }
             key if is_of_member(key) => {
                 Box::pin(self.forward_for_member(&head, frame, outbox)).await
             }
@@ -212,6 +215,25 @@ impl RequestLoop<'_, '_> {
         match pump.check_member(head, &frame, self.side_channel()).await? {
             Some((head, frame)) => self.forward(&head, frame, outbox).await,
             None => self.charge(head.key, frame.len(), outbox).await.map(drop),
+        }
+    }
+
+    async fn forward_share_fetch(
+        &mut self,
+        head: &RequestHead,
+        frame: Bytes,
+        outbox: &mut Outbox,
+    ) -> Result<(), CloseReason> {
+        // The check may send a request of its own.
+        self.renew(outbox).await?;
+        self.flush(outbox).await?;
+        let pump = self.pump;
+        match pump
+            .check_share_fetch(head, &frame, self.side_channel())
+            .await?
+        {
+            true => self.forward(head, frame, outbox).await,
+            false => self.charge(head.key, frame.len(), outbox).await.map(drop),
         }
     }
 

@@ -3,17 +3,21 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use tidegate_edge_core::clock::now_ms;
+use tidegate_edge_kafka_client::login::RoundTrip;
 use tidegate_kafka_codec::{
-    ApiKey, Frame, RequestHead, Struct, Value, error_response, request, response, response_body,
-    typed::ResponseError,
+    ApiKey, Frame, RequestHead, Struct, Value, error_response, peek_response, request, response,
+    response_body, typed::ResponseError,
 };
-use tidegate_kafka_rewrite::PendingRequest;
+use tidegate_kafka_rewrite::{PendingRequest, RequestAction};
 
 use super::run::Pump;
 use crate::{
     close_reason::CloseReason,
+    cluster::resolve_topic_ids,
     switch::{
-        clear_assumed_epochs, hide_leader_epochs, replace_producer_id, translate_producer_ids,
+        Issuer, ProducerTag, clear_assumed_epochs, hide_leader_epochs, reject_topic_ids,
+        replace_producer_id, translate_producer_ids,
     },
 };
 
@@ -39,6 +43,98 @@ impl Pump<'_> {
         body.set("SessionId", Value::Int(0));
         self.queue_response(response(head.key, head.version, head.correlation, &body));
         Ok(())
+    }
+
+    /// Whether the client may have used another cluster, however long ago.
+    pub(super) fn may_have_switched(&self) -> bool {
+        self.advertised.api.switched_ms.is_some() || self.advertised.may_follow_switch()
+    }
+
+    /// Returns false if the edge has responded to a `ShareFetch` request, because the cluster lacks one of its topic IDs.
+    pub(super) async fn check_share_fetch(
+        &self,
+        head: &RequestHead,
+        frame: &Bytes,
+        mut connection: impl RoundTrip,
+    ) -> Result<bool, CloseReason> {
+        let is_offered = self.rewriter.borrow().versions(head.key).is_some();
+        let Some(body) = head.read_body(frame).ok().filter(|_| is_offered) else {
+            return Ok(true);
+        };
+        let cluster = &self.advertised.api.cluster;
+        let ids = body
+            .structs("Topics")
+            .filter_map(|it| it.get("TopicId")?.as_id());
+        let unknown = Vec::from_iter(ids.filter(|id| cluster.topic(id).is_none()));
+        if !unknown.is_empty() {
+            let lookup = resolve_topic_ids(cluster, &unknown, &mut connection).await;
+            lookup.map_err(|_broken| CloseReason::ClusterBroken)?;
+        }
+        if unknown.iter().all(|id| cluster.topic(id).is_some()) {
+            return Ok(true);
+        }
+        tokio::time::sleep(FETCH_DELAY).await;
+        let rejection = reject_topic_ids(head, &body).ok_or(CloseReason::Unreadable)?;
+        self.queue_response(response(
+            head.key,
+            head.version,
+            head.correlation,
+            &rejection,
+        ));
+        Ok(false)
+    }
+
+    /// Rewrites a transactional request without its [`ProducerTag`], or fences a producer of another cluster. Returns
+    /// `None` if neither applies. An API that has no other cluster any more can still get tags.
+    pub(super) fn rewrite_transactional(
+        &self,
+        head: &RequestHead,
+        frame: &Bytes,
+    ) -> Option<RequestAction> {
+        let (issuer, body) = Issuer::take(head, frame)?;
+        let api = &self.advertised.api;
+        let error = match issuer {
+            Issuer::Untagged if !self.has_new_cluster_id() => return None,
+            Issuer::Tagged(_) if !api.cluster.is_identified() => match head.key {
+                ApiKey::PRODUCE => ResponseError::NotLeaderOrFollower,
+                _ => ResponseError::NotCoordinator,
+            },
+            Issuer::Tagged(tag) if tag == self.producer_tag() => {
+                let frame = request(head, &body).content();
+                let head = RequestHead::read(&frame).ok()?;
+                return Some(self.rewriter.borrow_mut().request(&head, frame));
+            }
+            _ => {
+                tracing::info!(
+                    client = %self.session.remote,
+                    tidegate.api.id = api.id.as_str(),
+                    "fencing a transactional Kafka producer of another cluster"
+                );
+                // Unlike `PRODUCER_FENCED`, all versions of these requests have it.
+                ResponseError::InvalidProducerEpoch
+            }
+        };
+        let body = error_response(head.key, head.version, &body, error.code())?;
+        let frame = response(head.key, head.version, head.correlation, &body);
+        Some(RequestAction::Respond(frame))
+    }
+
+    fn producer_tag(&self) -> ProducerTag {
+        ProducerTag::of(self.advertised.api.cluster.id().as_deref())
+    }
+
+    /// Whether the API has recently switched, and not just to other addresses of the same cluster.
+    fn has_new_cluster_id(&self) -> bool {
+        if !self.advertised.follows_switch() {
+            return false;
+        }
+        let last = self
+            .server
+            .live
+            .check_cluster(self.advertised.api.id.as_str());
+        let age_ms = last.id_changed_ms.map(|it| now_ms().saturating_sub(it));
+        age_ms
+            .is_some_and(|it| Duration::from_millis(it) < self.server.limits.stale_metadata_period)
     }
 
     /// Adapts a request that is ready for the broker.
@@ -77,11 +173,12 @@ impl Pump<'_> {
         let api = &self.advertised.api;
         // Without a login of its own, the edge sees the cluster's ID only here.
         if pending.key == ApiKey::METADATA
-            && api.cluster.id().is_none()
-            && let Ok(body) = response_body(frame, pending.key, pending.version)
-            && let Some(id) = body.text("ClusterId")
+            && let Ok(Some(id)) = peek_response(frame, pending.key, pending.version, "ClusterId")
+            && let Some(id) = id.as_text()
+            && api.cluster.id().as_deref() != Some(id)
         {
             api.cluster.learn_id(id);
+            self.server.live.check_cluster(api.id.as_str());
         }
         let Some(switch) = &self.switch else {
             return;
@@ -93,6 +190,9 @@ impl Pump<'_> {
             }
             ApiKey::INIT_PRODUCER_ID if switch.new_producer == Some(pending.correlation) => {
                 edit_response(pending, frame, replace_producer_id);
+            }
+            ApiKey::INIT_PRODUCER_ID | ApiKey::END_TXN => {
+                edit_response(pending, frame, |body| self.producer_tag().add_to(body));
             }
             ApiKey::PRODUCE if switch.sequences.awaits(pending.correlation) => {
                 edit_response(pending, frame, |body| {

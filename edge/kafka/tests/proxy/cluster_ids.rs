@@ -1,0 +1,263 @@
+//! What the edge concludes from a cluster's own ID: switches that no deployment shows, and the clients of another cluster.
+
+use std::{fs, net::SocketAddr, path::Path, sync::Arc, time::Duration};
+
+use serde_json::{Value as Json, json};
+use tidegate_edge_kafka::{KafkaLimits, KafkaLive};
+use tidegate_kafka_codec::{
+    ApiKey, Struct, Value, peek_errors,
+    records::{Compression, NewBatch, Record},
+    response,
+};
+use tidegate_testkit::kafka::own_address;
+use tokio::net::TcpListener;
+
+use crate::{
+    broker::{Broker, FrameStream, metadata},
+    clusters::{Connection, api, assert_commit_is_fenced, assert_fetch_waits, get, set, switched},
+    edge::{Edge, open_api},
+    members::set_element,
+    request_frame, until,
+};
+
+const INIT: (ApiKey, i16) = (ApiKey::INIT_PRODUCER_ID, 4);
+const END: (ApiKey, i16) = (ApiKey::END_TXN, 5);
+const TRANSACTIONAL: [(ApiKey, i16); 6] = [
+    INIT,
+    (ApiKey::ADD_PARTITIONS_TO_TXN, 3),
+    (ApiKey::PRODUCE, 9),
+    (ApiKey::ADD_OFFSETS_TO_TXN, 3),
+    (ApiKey::TXN_OFFSET_COMMIT, 2),
+    END,
+];
+const RECORDS: [&str; 3] = ["TopicData", "PartitionData", "Records"];
+const INVALID_PRODUCER_EPOCH: i16 = 47;
+const UNKNOWN_TOPIC_ID: i16 = 100;
+
+async fn cluster(id: &'static str) -> Broker {
+    // No other test takes the port of a stopped broker at this address.
+    let broker = Broker::on(TcpListener::bind((own_address(), 0)).await.unwrap());
+    broker.about.lock().unwrap().cluster_id = id;
+    broker
+}
+
+fn with_servers(servers: &str) -> Json {
+    let mut api = open_api("orders", SocketAddr::from(([127, 0, 0, 1], 1)));
+    api["endpointGroups"][0]["endpoints"][0]["configuration"]["bootstrapServers"] = json!(servers);
+    api
+}
+
+fn start(api: Json, history: Option<&Path>) -> Edge {
+    Edge::start_as(&[api], None, |parts| {
+        parts.limits = KafkaLimits {
+            rejoin_period: Duration::MAX,
+            ..KafkaLimits::default()
+        };
+        if let Some(path) = history {
+            parts.live = Arc::new(KafkaLive::with_history(path.to_owned()));
+        }
+    })
+}
+
+/// Waits until the edge has acted on a cluster ID, which it saves afterwards.
+async fn until_saved(history: &Path, id: &str) {
+    until(|| match fs::read_to_string(history) {
+        Ok(text) if text.contains(id) => Ok(()),
+        other => Err(format!("{other:?}")),
+    })
+    .await;
+}
+
+async fn assert_no_switch(edge: &Edge, broker: &mut Broker) {
+    let mut connection = Connection::open(edge, broker).await;
+    assert_eq!(connection.produce_as((3, 0), 0, 0).await.0.producer_id(), 3);
+}
+
+#[tokio::test]
+async fn a_server_added_during_an_outage_is_a_switch_only_with_another_cluster_id() {
+    for id in ["first", "second"] {
+        let directory = tempfile::tempdir().unwrap();
+        let history = directory.path().join("history");
+        let (old, mut added) = (cluster("first").await, cluster(id).await);
+        let edge = start(api(&[&old]), Some(&history));
+        until_saved(&history, "first").await;
+        let both = with_servers(&format!("{},{}", old.address, added.address));
+        old.stop().await;
+        // This connection's failure makes the edge notice the outage.
+        let mut client = FrameStream::connect(edge.port_of("orders")).await;
+        client.send(&crate::produce(9, 1, 0, 0)).await;
+        assert_eq!(client.receive().await, None);
+
+        edge.deploy(&[both]);
+        if id == "first" {
+            assert_no_switch(&edge, &mut added).await;
+        } else {
+            assert_fetch_waits(&edge).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_restarted_edge_notices_another_cluster_and_remembers_the_switch() {
+    let directory = tempfile::tempdir().unwrap();
+    let history = directory.path().join("history");
+    fs::write(&history, "damaged").unwrap();
+    for id in ["first", "first", "second", "second"] {
+        let mut broker = cluster(id).await;
+        let edge = start(api(&[&broker]), Some(&history));
+        if id == "first" {
+            assert_no_switch(&edge, &mut broker).await;
+        } else {
+            assert_fetch_waits(&edge).await;
+        }
+        until_saved(&history, id).await;
+        tokio::task::spawn_blocking(move || edge.edge.drain())
+            .await
+            .unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_new_edge_fences_commits_if_an_expression_may_have_had_other_servers() {
+    let (directory, mut broker) = (tempfile::tempdir().unwrap(), Broker::start().await);
+    let mut api = with_servers("{#api.properties['servers']}");
+    api["properties"] = json!([{"key": "servers", "value": broker.address.to_string()}]);
+    let edge = start(api, Some(&directory.path().join("history")));
+    assert_commit_is_fenced(&edge, &mut broker).await;
+}
+
+fn batch(producer_id: i64) -> Value {
+    let batch = NewBatch {
+        producer_id,
+        producer_epoch: 0,
+        sequence: 0,
+        timestamp_ms: 0,
+        compression: Compression::None,
+        records: vec![Record::default()],
+    };
+    Value::Bytes(batch.encode().unwrap())
+}
+
+/// Fills any request of [`TRANSACTIONAL`].
+fn fill(body: &mut Struct, id: i64) {
+    for prefix in ["", "V3AndBelow"] {
+        body.set(
+            &format!("{prefix}TransactionalId"),
+            "payments".to_owned().into(),
+        );
+        body.set(&format!("{prefix}ProducerId"), Value::Int(id));
+    }
+    if body.get("Acks").is_some() {
+        body.set("Acks", Value::Int(-1));
+        set(body, RECORDS, batch(id));
+    } else if body.get("Topics").is_some() {
+        set(
+            body,
+            ["Topics", "Partitions", "CommittedOffset"],
+            Value::Int(1),
+        );
+    } else if body.get("V3AndBelowTopics").is_some() {
+        set_element(body, "V3AndBelowTopics", |topic| {
+            topic.set("Name", "orders".to_owned().into());
+            topic.set("Partitions", Value::Packed(vec![0_u8; 4].into()));
+        });
+    }
+}
+
+/// Returns the ID that a producer sees if the broker has given it the ID 3.
+async fn issued_id(connection: &mut Connection, kind: (ApiKey, i16), id: i64) -> i64 {
+    let respond = |body: &mut Struct| body.set("ProducerId", Value::Int(3));
+    let (_, body) = connection
+        .exchange(kind, |body| fill(body, id), respond)
+        .await;
+    body.int("ProducerId").unwrap()
+}
+
+async fn errors(client: &mut FrameStream, (key, version): (ApiKey, i16)) -> Vec<i16> {
+    let (frame, mut codes) = (client.receive().await.unwrap(), Vec::new());
+    peek_errors(&frame, key, version, &mut |code| codes.push(code)).unwrap();
+    codes
+}
+
+async fn assert_fenced(edge: &Edge, id: i64) {
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
+    for (key, version) in TRANSACTIONAL {
+        client
+            .send(&request_frame(key, version, 1, |body| fill(body, id)))
+            .await;
+        assert_eq!(
+            errors(&mut client, (key, version)).await,
+            [INVALID_PRODUCER_EPOCH],
+            "{key}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_transactional_producer_can_use_any_edge_but_only_its_own_cluster() {
+    let (mut own, other) = (cluster("first").await, cluster("second").await);
+    let issuing = start(api(&[&own, &other]), None);
+    let mut connection = Connection::open(&issuing, &mut own).await;
+    let id = issued_id(&mut connection, INIT, -1).await;
+    assert_eq!(issued_id(&mut connection, END, id).await, id);
+
+    // This edge knows of no other cluster.
+    let directory = tempfile::tempdir().unwrap();
+    let history = directory.path().join("history");
+    let edge = start(api(&[&own]), Some(&history));
+    until_saved(&history, "first").await;
+    let mut connection = Connection::open(&edge, &mut own).await;
+    for kind in TRANSACTIONAL {
+        let (sent, _) = connection
+            .exchange(kind, |body| fill(body, id), |_| {})
+            .await;
+        match sent.int("ProducerId").or(sent.int("V3AndBelowProducerId")) {
+            Some(id) => assert_eq!(id, 3),
+            None => assert_eq!(get(&sent, RECORDS), batch(3)),
+        }
+    }
+    assert_fenced(&start(api(&[&other, &own]), None), id).await;
+}
+
+#[tokio::test]
+async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() {
+    let directory = tempfile::tempdir().unwrap();
+    let history = directory.path().join("history");
+    let (old, mut same, other) = (
+        cluster("first").await,
+        cluster("first").await,
+        cluster("second").await,
+    );
+    let edge = start(api(&[&old]), Some(&history));
+    until_saved(&history, "first").await;
+    edge.deploy(&[api(&[&same])]);
+    let mut connection = Connection::open(&edge, &mut same).await;
+    assert_ne!(issued_id(&mut connection, END, 3).await, 3);
+
+    edge.deploy(&[api(&[&other])]);
+    until_saved(&history, "second").await;
+    assert_fenced(&edge, 3).await;
+}
+
+#[tokio::test]
+async fn a_share_consumer_is_told_that_its_topic_id_is_unknown() {
+    let (edge, mut broker) = switched(Duration::ZERO).await;
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
+    let fetch = request_frame(ApiKey::SHARE_FETCH, 1, 1, |body| {
+        set_element(body, "Topics", |topic| {
+            topic.set("TopicId", Value::Uuid([1; 16]));
+            set_element(topic, "Partitions", |_| {});
+        });
+    });
+    client.send(&fetch).await;
+    let mut upstream = broker.accept().await;
+    upstream.receive().await.unwrap();
+    let no_topics = metadata(12, broker.address);
+    upstream
+        .send_frame(response(ApiKey::METADATA, 12, 0, &no_topics))
+        .await;
+    assert_eq!(
+        errors(&mut client, (ApiKey::SHARE_FETCH, 1)).await,
+        [UNKNOWN_TOPIC_ID]
+    );
+}
