@@ -365,7 +365,7 @@ fn a_restore_with_an_old_key_file_warns_of_replaced_keys() -> anyhow::Result<()>
     system.ok(&["cluster", "backup", "--to", &backup])?;
     system.ok(&["cluster", "export-key", &key])?;
     system.ok(&["cluster", "rotate", "secrets"])?;
-    let restored = std::process::Command::new(&*TIDEGATE)
+    let restored = Command::new(&*TIDEGATE)
         .args(["cluster", "restore", &backup, "--data-dir", &data])
         .args(["--cluster-key", &key, "--root-key", &root_key])
         .args(["--grpc", &format!("127.0.0.1:{}", free_port()?)])
