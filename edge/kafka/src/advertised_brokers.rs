@@ -54,7 +54,7 @@ impl AdvertisedBrokers {
         Self {
             stale_until_ms: until(api.moved_ms, limits.stale_metadata_period),
             follows_switch: until(api.switched_ms, limits.stale_metadata_period).is_some(),
-            rejoin_until_ms: until(api.switched_ms, limits.rejoin_period),
+            rejoin_until_ms: until(api.rejoin_ms, limits.rejoin_period),
             api,
             listener_kind,
         }

@@ -42,6 +42,7 @@ pub(super) fn write_rules(
     let tenants = EndpointTenants(edges.0.clone());
     let switches = KafkaSwitches(edges.0.clone());
     let older_edges = SwitchOnOlderEdges(edges.0.clone());
+    let switch_times = PublishSwitchTimes(edges.0.clone());
     let rules: Vec<Box<dyn WriteRule>> = vec![
         // What the caller asks for.
         Box::new(Authorization),
@@ -74,7 +75,7 @@ pub(super) fn write_rules(
         Box::new(switches),
         Box::new(older_edges),
         // The records of all of it.
-        Box::new(PublishSwitchTimes),
+        Box::new(switch_times),
         Box::new(UsedIds),
         Box::new(AuditRecords(audit)),
         Box::new(Notifications),

@@ -130,6 +130,13 @@ impl Cluster {
         self.lineage == other.lineage
     }
 
+    /// Whether it has a changed list of servers for the `former` cluster, whose ID is known.
+    pub(crate) fn has_other_servers_of(&self, former: &Self) -> bool {
+        self.continues(former)
+            && former.id().is_some()
+            && self.bootstrap_servers() != former.bootstrap_servers()
+    }
+
     /// Returns the bootstrap servers that are taken to belong to it.
     fn members(&self) -> Vec<Address> {
         let brokers = self.brokers.lock();

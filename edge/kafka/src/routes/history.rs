@@ -3,18 +3,23 @@
 use std::{
     collections::BTreeMap,
     fs::{self, File},
-    io::{self, Write as _},
+    io::{self, Read as _, Write as _},
     path::Path,
     time::Duration,
 };
 
 use serde::{Deserialize, Serialize};
 use tidegate_edge_core::clock::now_ms;
+use tidegate_model::ProducerTags;
 
 use crate::limits::STALE_METADATA_PERIOD;
 
 /// Beyond this number, the APIs that are not served are forgotten.
 const APIS_MAX: usize = 10_000;
+/// Only so much of a cluster ID is kept and compared. Kafka's own have 22 characters.
+const ID_CHARACTERS_MAX: usize = 255;
+/// A longer file counts as corrupt.
+const FILE_BYTES_MAX: u64 = 32 * 1024 * 1024;
 
 /// The latest cluster of each API, by the API's ID. Later releases must be able to read its JSON.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -22,19 +27,24 @@ pub(super) struct ClusterHistory(BTreeMap<String, LastCluster>);
 
 /// What an edge remembers of one API. Times are Unix milliseconds.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default)]
 pub(crate) struct LastCluster {
     pub(crate) id: Option<String>,
     pub(crate) switched_ms: Option<u64>,
-    /// Like `switched_ms`, but without the switches that turned out to keep the ID.
-    pub(crate) id_changed_ms: Option<u64>,
+    /// Whether a transactional producer without a tag is of a former cluster. That never expires: a producer does not
+    /// learn that its transaction has timed out there, and can commit at any later time.
+    pub(crate) fences_untagged: bool,
 }
 
 impl ClusterHistory {
     pub(super) fn read(path: &Path) -> io::Result<Self> {
-        let mut history: Self = serde_json::from_slice(&fs::read(path)?)?;
+        let mut bytes = Vec::new();
+        File::open(path)?
+            .take(FILE_BYTES_MAX)
+            .read_to_end(&mut bytes)?;
+        let mut history: Self = serde_json::from_slice(&bytes)?;
         for last in history.0.values_mut() {
             last.switched_ms = last.switched_ms.map(restart_if_recent);
-            last.id_changed_ms = last.id_changed_ms.map(restart_if_recent);
         }
         Ok(history)
     }
@@ -58,12 +68,15 @@ impl ClusterHistory {
         api: &str,
         id: Option<String>,
         switched_ms: Option<u64>,
+        tags: ProducerTags,
     ) -> bool {
+        let id = id.map(|it| String::from_iter(it.chars().take(ID_CHARACTERS_MAX)));
         let last = self.0.entry(api.to_owned()).or_default();
+        let stops_fencing = tags == ProducerTags::Off && std::mem::take(&mut last.fences_untagged);
         let is_later = switched_ms > last.switched_ms;
         last.switched_ms = last.switched_ms.max(switched_ms);
         if id.is_none() || id == last.id {
-            return is_later;
+            return is_later || stops_fencing;
         }
         if let Some(former) = last.id.as_deref() {
             tracing::warn!(
@@ -75,7 +88,12 @@ impl ClusterHistory {
             // Connections notice a switch by a different time.
             last.switched_ms = Some(now_ms()).max(last.switched_ms.map(|it| it.saturating_add(1)));
         }
-        (last.id, last.id_changed_ms) = (id, last.switched_ms);
+        last.fences_untagged = match tags {
+            ProducerTags::Off => false,
+            ProducerTags::Issued => last.id.is_some(),
+            ProducerTags::Required => last.switched_ms.is_some(),
+        };
+        last.id = id;
         true
     }
 
@@ -93,5 +111,49 @@ pub(super) fn restart_if_recent(switched_ms: u64) -> u64 {
     match Duration::from_millis(now.saturating_sub(switched_ms)) < STALE_METADATA_PERIOD {
         true => now,
         false => switched_ms,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn untagged_producers_are_fenced_only_if_all_of_this_cluster_have_tags() {
+        use ProducerTags::{Issued, Off, Required};
+
+        for (steps, expected) in [
+            ([("a", Off), ("b", Issued), ("b", Issued)], true),
+            ([("a", Off), ("a", Issued), ("a", Required)], false),
+            // Older edges were running at the switch, or came later.
+            ([("a", Off), ("b", Off), ("b", Issued)], false),
+            ([("a", Off), ("b", Required), ("b", Off)], false),
+            // The edge has started long after the change.
+            ([("b", Required); 3], true),
+            ([("b", Issued); 3], false),
+        ] {
+            let mut history = ClusterHistory::default();
+            for (id, tags) in steps {
+                history.record("orders", Some(id.to_owned()), Some(1), tags);
+            }
+            assert_eq!(
+                history.get("orders").unwrap().fences_untagged,
+                expected,
+                "{steps:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn the_file_is_bounded_and_outlasts_a_failed_write() {
+        let directory = tempfile::tempdir().unwrap();
+        let (path, mut history) = (directory.path().join("history"), ClusterHistory::default());
+        history.record("orders", Some("x".repeat(30_000)), None, ProducerTags::Off);
+        history.write(&path).unwrap();
+        assert!(fs::metadata(&path).unwrap().len() < 1000);
+
+        fs::create_dir(path.with_extension("tmp")).unwrap();
+        ClusterHistory::default().write(&path).unwrap_err();
+        assert_eq!(ClusterHistory::read(&path).unwrap().0, history.0);
     }
 }

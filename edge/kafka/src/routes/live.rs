@@ -89,14 +89,20 @@ impl KafkaLive {
 
     /// Returns a new version of the API, if it lacks a switch that the history has.
     fn record(&self, history: &mut ClusterHistory, api: &KafkaApi) -> Option<KafkaApi> {
-        if history.record(api.id.as_str(), api.cluster.id(), api.switched_ms) {
+        if history.record(
+            api.id.as_str(),
+            api.cluster.id(),
+            api.switched_ms,
+            api.producer_tags,
+        ) {
             self.history_changed.notify_one();
         }
         let switched_ms = history.get(api.id.as_str())?.switched_ms;
         (switched_ms > api.switched_ms).then(|| {
             api.cluster.forget_topics();
             let mut api = api.clone();
-            (api.switched_ms, api.moved_ms) = (switched_ms, api.moved_ms.max(switched_ms));
+            (api.switched_ms, api.rejoin_ms) = (switched_ms, switched_ms);
+            api.moved_ms = api.moved_ms.max(switched_ms);
             api
         })
     }
@@ -111,15 +117,20 @@ impl KafkaLive {
         let Some(path) = &self.history_file else {
             return;
         };
+        let mut has_failed = false;
         loop {
             self.history_changed.notified().await;
             let (history, file) = (self.history.lock().clone(), path.clone());
-            if let Ok(Err(error)) = tokio::task::spawn_blocking(move || history.write(&file)).await
-            {
+            let written = tokio::task::spawn_blocking(move || history.write(&file)).await;
+            let Ok(Err(error)) = written else {
+                has_failed = false;
+                continue;
+            };
+            if !std::mem::replace(&mut has_failed, true) {
                 tracing::warn!(%error, path = %path.display(), "cannot save the clusters of Kafka APIs");
-                tokio::time::sleep(SAVE_RETRY_INTERVAL).await;
-                self.history_changed.notify_one();
             }
+            tokio::time::sleep(SAVE_RETRY_INTERVAL).await;
+            self.history_changed.notify_one();
         }
     }
 

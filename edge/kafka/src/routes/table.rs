@@ -20,7 +20,7 @@ use tidegate_edge_core::{
     spans::ApiTracing,
 };
 use tidegate_model::{
-    ApiId, ApiObject, ConfigSnapshot, ObjectKind, SharedObjects, SubscriptionObject,
+    ApiId, ApiObject, ConfigSnapshot, ObjectKind, ProducerTags, SharedObjects, SubscriptionObject,
     api::{Api, ApiKind, KafkaListener, Listener, NATIVE_KAFKA},
 };
 
@@ -91,7 +91,10 @@ pub struct KafkaApi {
     pub(crate) moved_ms: Option<u64>,
     /// When it may last have switched to another cluster, in Unix milliseconds.
     pub(crate) switched_ms: Option<u64>,
-    /// The time of that switch according to the control plane.
+    /// Like `switched_ms`, but without the removal of servers from a cluster whose ID the edge knew.
+    pub(crate) rejoin_ms: Option<u64>,
+    pub(crate) producer_tags: ProducerTags,
+    /// The time of the last switch according to the control plane.
     published_switch_ms: Option<u64>,
     /// The time of a move that the edge has only assumed, because it started later.
     missed_move_ms: Option<u64>,
@@ -144,7 +147,11 @@ impl KafkaApi {
 
     /// Whether its clients may come from another cluster, or go to one.
     pub(crate) fn has_other_clusters(&self) -> bool {
-        self.endpoint_count > 1 || self.switched_ms.is_some()
+        self.endpoint_count > 1 || self.switched_ms.is_some() || self.tags_producers()
+    }
+
+    pub(crate) fn tags_producers(&self) -> bool {
+        self.producer_tags != ProducerTags::Off
     }
 
     /// Returns true if clients admitted by `other` under `plan` would authenticate with the same
@@ -155,6 +162,7 @@ impl KafkaApi {
         let has_same_security = || self.security(plan) == other.security(plan);
         Arc::ptr_eq(&self.cluster, &other.cluster)
             && self.switched_ms == other.switched_ms
+            && self.tags_producers() == other.tags_producers()
             && self.host == other.host
             && self.port == other.port
             && (self.fingerprint == other.fingerprint
@@ -186,6 +194,7 @@ impl KafkaApi {
     fn follow(&mut self, previous: Option<&Arc<Self>>, shared: &SharedObjects, live: &KafkaLive) {
         let times = shared.switch_times.get(self.id.as_str());
         self.published_switch_ms = times.and_then(|it| it.of(&self.tenant));
+        self.producer_tags = times.map(|it| it.producer_tags).unwrap_or_default();
         self.missed_move_ms =
             previous.map_or_else(|| self.assumed_move_ms(live), |it| it.missed_move_ms);
         let unseen = match previous {
@@ -194,6 +203,10 @@ impl KafkaApi {
             _ => self.published_switch_ms.map(restart_if_recent),
         };
         self.switched_ms = unseen.max(previous.and_then(|it| it.switched_ms));
+        // If the remaining servers tell another ID, that begins a switch before any request reaches them.
+        let stays = previous.is_some_and(|it| self.cluster.has_other_servers_of(&it.cluster));
+        let rejoin_ms = previous.and_then(|it| it.rejoin_ms);
+        self.rejoin_ms = unseen.filter(|_| !stays).max(rejoin_ms);
         self.moved_ms = self.last_move_ms(previous).max(self.switched_ms);
     }
 
@@ -432,6 +445,8 @@ fn compile_api(
             can_rename: moves::can_rename(object, &definition, shared),
             moved_ms: None,
             switched_ms: None,
+            rejoin_ms: None,
+            producer_tags: ProducerTags::Off,
             published_switch_ms: None,
             missed_move_ms: None,
             endpoint_count: api.kafka_endpoints().count(),

@@ -27,7 +27,7 @@ pub(crate) struct ProducerTag(i64);
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Issuer {
     Tagged(ProducerTag),
-    /// The producer began before its API had another cluster.
+    /// The producer began while its API issued no tags.
     Untagged,
 }
 

@@ -3,12 +3,14 @@
 use std::{fs, net::SocketAddr, path::Path, sync::Arc, time::Duration};
 
 use serde_json::{Value as Json, json};
+use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_kafka::{KafkaLimits, KafkaLive};
 use tidegate_kafka_codec::{
     ApiKey, Struct, Value, peek_errors,
     records::{Compression, NewBatch, Record},
     response,
 };
+use tidegate_model::{ProducerTags, SharedObjects, SwitchTimes};
 use tidegate_testkit::kafka::own_address;
 use tokio::net::TcpListener;
 
@@ -57,6 +59,18 @@ fn start(api: Json, history: Option<&Path>) -> Edge {
             parts.live = Arc::new(KafkaLive::with_history(path.to_owned()));
         }
     })
+}
+
+/// Deploys with what the control plane publishes if no edge is older.
+fn deploy_with_tags(edge: &Edge, api: Json, announces_switch: bool) {
+    let mut times =
+        SwitchTimes::default().after(std::iter::empty(), |_| announces_switch, now_ms());
+    times.producer_tags = ProducerTags::Issued;
+    let shared = SharedObjects {
+        switch_times: [("orders".to_owned(), times)].into(),
+        ..SharedObjects::default()
+    };
+    edge.deploy_with(&[api], shared);
 }
 
 /// Waits until the edge has acted on a cluster ID, which it saves afterwards.
@@ -197,6 +211,7 @@ async fn assert_fenced(edge: &Edge, id: i64) {
 async fn a_transactional_producer_can_use_any_edge_but_only_its_own_cluster() {
     let (mut own, other) = (cluster("first").await, cluster("second").await);
     let issuing = start(api(&[&own, &other]), None);
+    deploy_with_tags(&issuing, api(&[&own, &other]), false);
     let mut connection = Connection::open(&issuing, &mut own).await;
     let id = issued_id(&mut connection, INIT, -1).await;
     assert_eq!(issued_id(&mut connection, END, id).await, id);
@@ -230,13 +245,54 @@ async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() 
     );
     let edge = start(api(&[&old]), Some(&history));
     until_saved(&history, "first").await;
-    edge.deploy(&[api(&[&same])]);
+    deploy_with_tags(&edge, api(&[&same]), true);
     let mut connection = Connection::open(&edge, &mut same).await;
     assert_ne!(issued_id(&mut connection, END, 3).await, 3);
 
-    edge.deploy(&[api(&[&other])]);
+    deploy_with_tags(&edge, api(&[&other]), true);
     until_saved(&history, "second").await;
     assert_fenced(&edge, 3).await;
+}
+
+#[tokio::test]
+async fn beside_older_edges_a_switch_leaves_transactional_producer_ids_alone() {
+    let directory = tempfile::tempdir().unwrap();
+    let history = directory.path().join("history");
+    let (old, mut new) = (cluster("first").await, cluster("second").await);
+    let edge = start(api(&[&old]), Some(&history));
+    until_saved(&history, "first").await;
+    edge.deploy(&[api(&[&new])]);
+    until_saved(&history, "second").await;
+    let mut connection = Connection::open(&edge, &mut new).await;
+    assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
+    assert_eq!(issued_id(&mut connection, END, 3).await, 3);
+}
+
+#[tokio::test]
+async fn removing_a_server_of_the_same_cluster_neither_pauses_nor_fences() {
+    let directory = tempfile::tempdir().unwrap();
+    let history = directory.path().join("history");
+    let (mut kept, removed) = (cluster("first").await, cluster("first").await);
+    let both = with_servers(&format!("{},{}", kept.address, removed.address));
+    let edge = start(both, Some(&history));
+    until_saved(&history, "first").await;
+    deploy_with_tags(&edge, api(&[&kept]), true);
+    let mut connection = Connection::open(&edge, &mut kept).await;
+    // Both return only if the broker gets the request.
+    let fetch =
+        |body: &mut Struct| set(body, ["Topics", "Partitions", "FetchOffset"], Value::Int(1));
+    connection
+        .exchange((ApiKey::FETCH, 12), fetch, |_| {})
+        .await;
+    issued_id(&mut connection, END, 3).await;
+}
+
+#[tokio::test]
+async fn an_edge_that_cannot_save_its_history_serves() {
+    let (directory, mut broker) = (tempfile::tempdir().unwrap(), cluster("first").await);
+    let history = directory.path().join("missing/history");
+    let edge = start(api(&[&broker]), Some(&history));
+    assert_no_switch(&edge, &mut broker).await;
 }
 
 #[tokio::test]

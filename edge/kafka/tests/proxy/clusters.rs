@@ -321,7 +321,7 @@ async fn only_producers_that_can_switch_get_ids_of_the_edge() {
     for (api, id, is_replaced) in [
         (&one, Value::Null, false),
         (&one, transactional.clone(), false),
-        (&two, transactional, true),
+        (&two, transactional, false),
         (&two, Value::Null, true),
     ] {
         let edge = Edge::start(std::slice::from_ref(api), None, KafkaLimits::default());

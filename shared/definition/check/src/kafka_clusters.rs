@@ -25,7 +25,16 @@ struct Cluster {
     endpoint: String,
     servers: String,
     /// What `servers` reads, if it has an expression.
-    values: Option<Value>,
+    values: Option<Vec<Value>>,
+    is_dynamic: bool,
+}
+
+/// What an expression in `bootstrapServers` reads.
+#[derive(Debug)]
+pub(crate) struct ServerInputs {
+    pub(crate) values: Vec<Value>,
+    /// Whether it reads something that changes without a deployment.
+    pub(crate) is_dynamic: bool,
 }
 
 /// A change that gives, or may give, some tenants another cluster.
@@ -46,17 +55,12 @@ struct TenantGroup {
 }
 
 impl KafkaClusters {
-    /// `values_of` returns what an expression reads.
-    pub(crate) fn of(api: &Api, mut values_of: impl FnMut(&str) -> Value) -> Self {
+    pub(crate) fn of(api: &Api, mut inputs_of: impl FnMut(&str) -> ServerInputs) -> Self {
         let endpoints = || api.kafka_endpoints().map(|it| it.endpoint);
         let clusters = endpoints().map(|endpoint| {
             let servers = endpoint.configuration.get("bootstrapServers");
             let servers = servers.and_then(Value::as_str).unwrap_or_default().trim();
-            Cluster {
-                endpoint: endpoint.name.clone(),
-                servers: servers.to_owned(),
-                values: servers.contains('{').then(|| values_of(servers)),
-            }
+            Cluster::new(&endpoint.name, servers, inputs_of(servers))
         });
         let tenants = endpoints()
             .flat_map(|it| &it.tenants)
@@ -94,6 +98,20 @@ impl KafkaClusters {
             self.cluster(tenant)
                 .is_none_or(|to| !to.has_servers_of(from))
         })
+    }
+
+    /// As [`Self::moves_from`], but the tenant keeps none of its servers.
+    #[must_use]
+    pub fn leaves(&self, old: &Self, tenant: Option<&str>) -> bool {
+        let from = old.cluster(tenant);
+        from.is_some() && !is_same(from, self.cluster(tenant))
+    }
+
+    /// Whether a client can reach another cluster without a deployment: through another tenant's edge, a secret or a
+    /// fetched value.
+    #[must_use]
+    pub fn has_alternatives(&self) -> bool {
+        self.clusters.len() > 1 || self.clusters.iter().any(|it| it.is_dynamic)
     }
 
     /// Whether [`Self::moves_from`] holds for both versions and one tenant that still has an endpoint.
@@ -166,6 +184,21 @@ pub(crate) fn check_order(api: &Api, notices: &mut Vec<Notice>) {
 }
 
 impl Cluster {
+    /// A plain reference counts as the list that it names, so that one more server there is not taken for another cluster.
+    fn new(endpoint: &str, servers: &str, inputs: ServerInputs) -> Self {
+        let ServerInputs { values, is_dynamic } = inputs;
+        let servers = match values.as_slice() {
+            [Value::String(list)] if !is_dynamic && is_reference(servers) => list.trim().to_owned(),
+            _ => servers.to_owned(),
+        };
+        Self {
+            endpoint: endpoint.to_owned(),
+            values: servers.contains('{').then_some(values),
+            servers,
+            is_dynamic,
+        }
+    }
+
     fn has_servers_of(&self, other: &Self) -> bool {
         let parse = |it: &Self| bootstrap_servers(&it.servers.to_ascii_lowercase());
         match (parse(self), parse(other)) {
@@ -174,6 +207,17 @@ impl Cluster {
             _ => self.servers == other.servers && self.values == other.values,
         }
     }
+}
+
+/// Whether the text is only an entry of a variable, such as `{#dictionaries['kafka']['servers']}`.
+fn is_reference(text: &str) -> bool {
+    let path = text
+        .strip_prefix("{#")
+        .and_then(|it| it.strip_suffix("']}"));
+    path.is_some_and(|path| {
+        path.chars()
+            .all(|it| it.is_alphanumeric() || "[]'._-".contains(it))
+    })
 }
 
 /// A list can reach another cluster one server at a time, so every added or removed server counts.
@@ -200,6 +244,14 @@ impl ClusterSwitch {
         named
             .or(self.groups.first())
             .is_some_and(|it| it.change.is_some())
+    }
+
+    /// Whether a tenant keeps none of its servers. Any other change usually adds or removes a broker of one cluster.
+    #[must_use]
+    pub fn is_certain(&self) -> bool {
+        self.groups
+            .iter()
+            .any(|it| it.change.is_some() && !it.keeps_server)
     }
 
     /// Returns the sets of tenants that must switch together. All remaining tenants are one more such set.

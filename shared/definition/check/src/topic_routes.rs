@@ -9,7 +9,7 @@ use tidegate_model::{
     api::{Flow, Step},
 };
 
-use crate::kafka_clusters::KafkaClusters;
+use crate::kafka_clusters::{KafkaClusters, ServerInputs};
 
 /// What the definition of an API refers to.
 #[derive(Debug, Default)]
@@ -62,7 +62,17 @@ impl TopicRoutes {
                 (plan.id.as_str().to_owned(), with_values(steps))
             })
             .collect();
-        let clusters = KafkaClusters::of(api, |servers| with_values(servers.into()));
+        let clusters = KafkaClusters::of(api, |servers| {
+            let setting = Value::from(servers);
+            let dynamic = dynamic_reads(&setting, api, inputs);
+            let is_dynamic = !dynamic.is_empty();
+            dynamic_inputs.extend(dynamic);
+            let values = values_read(&setting, &variables)
+                .into_iter()
+                .cloned()
+                .collect();
+            ServerInputs { values, is_dynamic }
+        });
         Self {
             clusters,
             plans,

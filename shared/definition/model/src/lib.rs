@@ -88,7 +88,7 @@ pub use secret_name::SecretName;
 pub use slug::{path_slug, slug};
 pub use spelling::nearest;
 pub use status_range::StatusRange;
-pub use switch_times::SwitchTimes;
+pub use switch_times::{ProducerTags, SwitchTimes};
 pub use tags::{TagError, TagSelector};
 pub use tidegate_id::{
     ApiId, ApplicationId, EdgeId, EnvironmentId, ID_CHARACTERS_MAX, IdError, KeyId, PlanId,

@@ -1,7 +1,7 @@
 //! When the tenants of a Kafka API last got another cluster, for the edges that were not running then.
 //!
 //! This is an object of its own in a view, because a dictionary, a wave and an aborted rollout all switch clusters without
-//! a new object of the API. Only an API that has switched has one, and older edges ignore its kind.
+//! a new object of the API. Only an API that has switched or tags producers has one, and older edges ignore its kind.
 
 use std::collections::BTreeMap;
 
@@ -14,6 +14,22 @@ pub struct SwitchTimes {
     /// The empty name stands for the edges without a tenant.
     tenants: BTreeMap<String, Option<u64>>,
     others: Option<u64>,
+    /// It applies to all tenants.
+    pub producer_tags: ProducerTags,
+}
+
+/// Whether the IDs of transactional producers record their cluster. The control plane decides that, because a producer
+/// uses several edges, and those of 0.2.0 do not remove tags.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ProducerTags {
+    /// Producers get their cluster's own IDs.
+    #[default]
+    Off,
+    /// Producers get tags. An edge fences those without one once it sees another cluster ID.
+    Issued,
+    /// As `Issued`, after a switch that kept no server. An edge that knows no former cluster ID fences them too.
+    Required,
 }
 
 impl SwitchTimes {
@@ -24,6 +40,12 @@ impl SwitchTimes {
     #[must_use]
     pub fn of(&self, tenant: &str) -> Option<u64> {
         self.tenants.get(tenant).copied().unwrap_or(self.others)
+    }
+
+    /// Whether any tenant has ever switched.
+    #[must_use]
+    pub fn has_switch(&self) -> bool {
+        self.others.is_some() || self.tenants.values().any(Option::is_some)
     }
 
     /// Returns the times after a change. `moves` judges each of `named`, and gets `None` for all other tenants.
@@ -42,6 +64,10 @@ impl SwitchTimes {
                 tenants.insert(tenant.to_owned(), time);
             }
         }
-        Self { tenants, others }
+        Self {
+            tenants,
+            others,
+            producer_tags: self.producer_tags,
+        }
     }
 }

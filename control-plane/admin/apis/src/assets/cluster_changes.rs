@@ -95,7 +95,8 @@ pub(crate) fn cluster_changes(
     for one in versions(state, environment, &mut changes, BTreeSet::new())? {
         let ([old_outside, old], [new_outside, new]) = (one.before, one.after);
         let api = one.api.as_str();
-        let divided = between(&new_outside, &new).filter(|_| between(&old_outside, &old).is_none());
+        let was_divided = between(&old_outside, &old).is_some_and(|it| it.is_certain());
+        let divided = between(&new_outside, &new).filter(|it| it.is_certain() && !was_divided);
         let depends_on_rollout = divided.is_some();
         let switch = between(&old, &new).or_else(|| between(&old_outside, &new_outside));
         let Some(switch) = switch.or(divided) else {

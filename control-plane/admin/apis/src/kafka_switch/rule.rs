@@ -21,7 +21,7 @@ const NAMED_MAX: usize = 20;
 
 const CONSUMERS: &str = "In a switch, consumer groups rejoin at their committed offsets in the new cluster, or else follow \
                          auto.offset.reset. Stop consumers without a group first, or they skip or repeat records with no error. \
-                         Restart transactional producers and share consumers. Records and offsets are not copied";
+                         Restart transactional producers. Records and offsets are not copied";
 const DISCONNECTED: &str = "disconnected edges keep the old Kafka cluster until they return";
 const OLDER: &str = "edges before 0.3.0 keep the old Kafka cluster if the API has several endpoints, tenants or another \
                      new setting, and otherwise let running clients skip or lose records. Upgrade or stop them first";

@@ -16,7 +16,7 @@ pub(super) fn starts_rollout(op: &Op) -> bool {
     }
 }
 
-/// Makes the waves of the write's rollout take whole tenants, or fails if they cannot.
+/// Makes the waves of the write's rollout take whole tenants, or fails if they cannot and the switch is certain.
 pub(super) fn keep_tenants_whole(
     write: &mut PendingWrite<'_>,
     change: &ClusterChange,
@@ -28,19 +28,24 @@ pub(super) fn keep_tenants_whole(
         Op::DeployAsset(op) => RolloutSubject::new(op.kind(), &op.id) == change.cause,
         _ => false,
     });
+    let is_certain = change.switch.is_certain();
     match deployment {
         Some(_) if change.depends_on_rollout => Err(AdminError::precondition(
             ErrorCode::RolloutInProgress,
             "the cluster of a Kafka API would differ between the waves of a running rollout, of that API or of a \
              dictionary that it reads: wait for the rollout, or end it with `tidegate rollout abort`",
         )),
-        Some(Op::DeployAsset(op)) if op.is_candidate => Err(AdminError::precondition(
-            ErrorCode::RolloutNotPossible,
-            "the dictionary may change the cluster of a Kafka API, and waves would split a tenant between two clusters: \
+        Some(Op::DeployAsset(op)) if op.is_candidate && is_certain => {
+            Err(AdminError::precondition(
+                ErrorCode::RolloutNotPossible,
+                "the dictionary changes the cluster of a Kafka API, and waves would split a tenant between two clusters: \
              deploy it without --waves",
-        )),
+            ))
+        }
         Some(Op::Deploy(op)) if op.is_candidate => {
-            require_in_waves(op, moving)?;
+            if is_certain {
+                require_in_waves(op, moving)?;
+            }
             select_by_tenant(write, change)
         }
         _ => Ok(()),

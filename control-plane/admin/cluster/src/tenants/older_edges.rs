@@ -31,11 +31,8 @@ impl WriteRule for SwitchOnOlderEdges {
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
         let ops = &write.prepared.ops;
-        let Some(directory) = self.0.as_ref().filter(|_| ops.iter().any(can_switch)) else {
-            return Ok(());
-        };
-        let older = directory.filter_map_known(|it| is_older_and_running(it).then(|| it.clone()));
-        Self::check(write.state, ops, &older)
+        let directory = self.0.as_deref().filter(|_| ops.iter().any(can_switch));
+        Self::check(write.state, ops, &running_older_edges(directory))
     }
 }
 
@@ -161,6 +158,13 @@ fn can_switch(op: &Op) -> bool {
         Op::DeployAsset(op) => op.kind() == AssetKind::Dictionary,
         _ => false,
     }
+}
+
+pub(super) fn running_older_edges(directory: Option<&EdgeDirectory>) -> Vec<PeerEdge> {
+    let older = |it: &PeerEdge| is_older_and_running(it).then(|| it.clone());
+    directory
+        .map(|it| it.filter_map_known(older))
+        .unwrap_or_default()
 }
 
 fn is_older_and_running(edge: &PeerEdge) -> bool {

@@ -1,20 +1,37 @@
 //! Tells edges when their tenant has switched Kafka clusters. One that starts later must still protect running clients.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use prost::Message as _;
 use serde_json::json;
 use tidegate_control_admin_apis::assets::{ClusterVersions, cluster_versions};
-use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, document_text::to_bytes};
-use tidegate_model::SwitchTimes;
-use tidegate_proto::sync::v1::Waves;
+use tidegate_control_admin_core::{
+    AdminError, PendingWrite, WriteRule, document_text::to_bytes, entitlement::Entitlement,
+};
+use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::{ObjectKind, ProducerTags, SwitchTimes};
+use tidegate_proto::{raft::v1::PeerEdge, sync::v1::Waves};
 use tidegate_state::{EnvironmentId, Op, StateReader, level, op::PutSwitchTimes, query};
 use tidegate_sync::waves::WAVES_KIND;
 
+use super::older_edges::running_older_edges;
+
 /// The write rule that updates [`SwitchTimes`] in the transaction that switches.
-pub struct PublishSwitchTimes;
+pub struct PublishSwitchTimes(pub Option<Arc<EdgeDirectory>>);
 
 impl WriteRule for PublishSwitchTimes {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        Self::publish(write, || running_older_edges(self.0.as_deref()))
+    }
+}
+
+impl PublishSwitchTimes {
+    /// Applies the rule. `older` lists the running edges before 0.3.0.
+    pub fn publish(
+        write: &mut PendingWrite<'_>,
+        older: impl FnOnce() -> Vec<PeerEdge>,
+    ) -> Result<(), AdminError> {
         let (state, ops) = (write.state, &write.prepared.ops);
         // No edge runs a candidate before its first wave.
         let effective = ops.iter().filter(|op| match op {
@@ -28,10 +45,13 @@ impl WriteRule for PublishSwitchTimes {
             tracing::warn!(?error, "cannot compare the Kafka clusters of a write");
             Vec::new()
         });
+        if apis.is_empty() || query::feature_level(state)? < level::SWITCH_TIMES {
+            return Ok(());
+        }
+        let older = older();
         for versions in apis {
-            if query::feature_level(state)? >= level::SWITCH_TIMES
-                && let Some(times) = new_times(state, ops, &versions, write.txn.time_ms)?
-            {
+            let has_older = reaches_any(state, &versions, &older)?;
+            if let Some(times) = new_times(state, ops, &versions, has_older, write.txn.time_ms)? {
                 write.records.ops.push(Op::from(PutSwitchTimes {
                     environment: versions.environment,
                     api_id: versions.api,
@@ -52,11 +72,28 @@ fn rollout_of(op: &Op) -> Option<(&EnvironmentId, &str)> {
     }
 }
 
-/// Returns `None` if no tenant switches.
+/// Whether one of the edges may be serving the API.
+fn reaches_any(
+    state: &dyn StateReader,
+    versions: &ClusterVersions,
+    edges: &[PeerEdge],
+) -> Result<bool, AdminError> {
+    let (environment, api) = (&versions.environment, versions.api.as_str());
+    let live = query::live(state, environment, ObjectKind::Api.as_str(), api)?;
+    let entitlement = live.map(|live| Entitlement::new(environment, live.value));
+    Ok(edges.iter().any(|edge| {
+        edge.environment == environment.as_str()
+            && entitlement.as_ref().is_none_or(|it| it.includes(edge))
+    }))
+}
+
+/// Returns `None` if nothing changes. Older edges neither tag nor translate producer IDs, so beside them no producer gets
+/// a tag, and the loss of only some servers is no switch.
 fn new_times(
     state: &dyn StateReader,
     ops: &[Op],
     versions: &ClusterVersions,
+    has_older_edges: bool,
     now_ms: u64,
 ) -> Result<Option<SwitchTimes>, AdminError> {
     let (environment, api) = (&versions.environment, versions.api.as_str());
@@ -74,7 +111,7 @@ fn new_times(
         Some(Op::PutWaves(op)) => Waves::decode(op.object.clone()).unwrap_or_default(),
         _ => waves.clone(),
     };
-    let moves = |tenant: Option<&str>| {
+    let change = |tenant: Option<&str>| {
         let runs_newest = match step {
             Some(Op::EndRollout(op)) => op.withdrawn_reason.is_empty(),
             _ => is_in(&next_waves, tenant),
@@ -82,11 +119,28 @@ fn new_times(
         let old = versions.before[usize::from(is_in(&waves, tenant))].as_ref();
         let new = versions.after[usize::from(runs_newest)].as_ref();
         old.zip(new)
-            .is_some_and(|(old, new)| new.moves_from(old, tenant))
+    };
+    let leaves =
+        |tenant: Option<&str>| change(tenant).is_some_and(|(old, new)| new.leaves(old, tenant));
+    let moves = |tenant: Option<&str>| match has_older_edges {
+        true => leaves(tenant),
+        false => change(tenant).is_some_and(|(old, new)| new.moves_from(old, tenant)),
     };
     let old: SwitchTimes = serde_json::from_slice(&read(SwitchTimes::KIND)?).unwrap_or_default();
     let all = versions.before.iter().chain(&versions.after).flatten();
-    let new = old.after(all.flat_map(|it| it.tenants()), moves, now_ms);
+    let named = Vec::from_iter(all.flat_map(|it| it.tenants()));
+    let mut new = old.after(named.iter().copied(), moves, now_ms);
+    let is_certain = named.iter().copied().map(Some).chain([None]).any(leaves);
+    let mut after = versions.after.iter().flatten();
+    new.producer_tags = if has_older_edges {
+        ProducerTags::Off
+    } else if is_certain || old.producer_tags == ProducerTags::Required {
+        ProducerTags::Required
+    } else if new.has_switch() || after.any(|it| it.has_alternatives()) {
+        ProducerTags::Issued
+    } else {
+        ProducerTags::Off
+    };
     Ok((new != old).then_some(new))
 }
 

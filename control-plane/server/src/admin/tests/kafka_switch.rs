@@ -5,12 +5,14 @@ use std::{collections::BTreeSet, time::Duration};
 use prost::Message as _;
 use serde_json::{Value, json};
 use tidegate_control_admin_apis::apis::state_change;
-use tidegate_control_admin_cluster::tenants::{SwitchOnOlderEdges, apis_with_ignored_tenants};
+use tidegate_control_admin_cluster::tenants::{
+    PublishSwitchTimes, SwitchOnOlderEdges, apis_with_ignored_tenants,
+};
 use tidegate_control_admin_core::{
     AdminError, Call, PendingWrite, PreparedWrite, WriteRule, lookup,
 };
 use tidegate_control_distribution::rollouts::{Rollout, TenantWaves};
-use tidegate_model::{SwitchTimes, edge_requirement};
+use tidegate_model::{ProducerTags, SwitchTimes, edge_requirement};
 use tidegate_proto::{
     admin::v1::ApplyResult,
     raft::v1::PeerEdge,
@@ -24,6 +26,7 @@ use tidegate_state::{
 
 use super::{
     cluster::{ADMIN, Cluster, ENV, dictionary, manifest, with},
+    moved_topics::warns,
     rules::assert_rejected,
 };
 
@@ -33,6 +36,7 @@ fn orders(endpoints: &str) -> Value {
         let (name, tenants) = text.split_once('=').unwrap_or((text, ""));
         let servers = match name {
             "read" => "{#dictionaries['d']['key']}".to_owned(),
+            "secret" => "{#secrets.get('/vault/secret/kafka', 'servers')}".to_owned(),
             hosts => format!("{}.test:9092", hosts.replace('+', ".test:9092,")),
         };
         let tenants = Vec::from_iter(tenants.split_terminator(','));
@@ -49,7 +53,11 @@ fn orders(endpoints: &str) -> Value {
 
 /// Returns the write that gives the dictionary `d` another cluster in waves.
 fn dictionary_rollout(id: &str) -> PreparedWrite {
-    let object = json!({"id": id, "key": "d", "entries": {"key": "b.test:9092"}});
+    rollout_of_servers(id, "b.test:9092")
+}
+
+fn rollout_of_servers(id: &str, servers: &str) -> PreparedWrite {
+    let object = json!({"id": id, "key": "d", "entries": {"key": servers}});
     let candidate = DeployAsset {
         environment: ENV.clone(),
         kind: AssetKind::Dictionary.into(),
@@ -208,6 +216,15 @@ fn a_dictionary_changes_a_cluster_only_without_waves() {
     );
     assert!(staged.is_err_and(|error| error.to_string().contains("would split a tenant")));
 
+    let mut added = rollout_of_servers(&first[0].id, "a.test:9092,b.test:9092");
+    let staged = cluster.rules.complete(
+        &cluster.state,
+        (&call, &cluster.principal(ADMIN)),
+        &Txn::default(),
+        &mut added,
+    );
+    assert!(staged.is_ok(), "one more server needs no whole tenants");
+
     let (next, expected) = (
         [dictionary("d", "b.test:9092")],
         "for all edges, in the endpoint read",
@@ -306,12 +323,16 @@ fn write_at(cluster: &mut Cluster, time_ms: u64, op: impl Into<Op>) {
     cluster.commit(ADMIN, write).unwrap();
 }
 
-/// Returns those of `eu`, `us` and any other tenant. `Cluster::deploy` writes at the time 0.
-fn switch_times(cluster: &Cluster) -> Option<[Option<u64>; 3]> {
+fn published(cluster: &Cluster) -> Option<SwitchTimes> {
     let live = query::live(&cluster.state, ENV, SwitchTimes::KIND, "orders").unwrap()?;
     let hash = query::hash_of(&live.value.object_hash).unwrap();
     let object = query::object(&cluster.state, &hash).unwrap().unwrap();
-    let times: SwitchTimes = serde_json::from_slice(&object).unwrap();
+    Some(serde_json::from_slice(&object).unwrap())
+}
+
+/// Returns those of `eu`, `us` and any other tenant. `Cluster::deploy` writes at the time 0.
+fn switch_times(cluster: &Cluster) -> Option<[Option<u64>; 3]> {
+    let times = published(cluster).filter(SwitchTimes::has_switch)?;
     Some(["eu", "us", "other"].map(|tenant| times.of(tenant)))
 }
 
@@ -431,7 +452,14 @@ impl WriteRule for OlderEdge {
             tags: self.0.iter().map(|it| (*it).to_owned()).collect(),
             ..PeerEdge::default()
         };
-        SwitchOnOlderEdges::check(write.state, &write.prepared.ops, &[edge])
+        let edges = vec![edge];
+        SwitchOnOlderEdges::check(write.state, &write.prepared.ops, &edges)?;
+        // The cluster's own rule knows no edges.
+        write
+            .records
+            .ops
+            .retain(|op| !matches!(op, Op::PutSwitchTimes(_)));
+        PublishSwitchTimes::publish(write, || edges)
     }
 }
 
@@ -456,6 +484,8 @@ fn an_older_edge_holds_up_only_a_switch_that_leaves_it_on_another_cluster() {
         (["a", "b+a c"], orders("b c"), true),
         (["a", "read c"], entry(), true),
         // It follows.
+        (["a", "a+b"], orders("a"), false),
+        (["a", "b"], orders("a"), false),
         (["a", "a b"], orders("b"), false),
         (["a", "read"], entry(), false),
         (["read", "read c"], entry(), false),
@@ -506,4 +536,41 @@ fn no_rollback_leaves_an_older_edge_on_another_cluster() {
     let mut cluster = with_older_edge(&["a b"], OlderEdge(&[]));
     cluster.deploy(ADMIN, &[strategy()]).unwrap();
     assert_rejected(cluster.deploy(ADMIN, &[orders("b")]), "could not return");
+}
+
+#[test]
+fn producers_get_tags_only_where_no_older_edge_serves_them() {
+    use ProducerTags::{Issued, Off, Required};
+
+    // Each pair has the tags, and whether a switch is announced.
+    for (old, new, alone, beside_older) in [
+        ("a", "a+b", (Off, false), (Off, false)),
+        ("a+b", "a", (Issued, true), (Off, false)),
+        ("a", "b", (Required, true), (Off, true)),
+        ("a", "a b", (Issued, false), (Off, false)),
+    ] {
+        for (edge, expected) in [
+            (OlderEdge(&["other"]), alone),
+            (OlderEdge(&[]), beside_older),
+        ] {
+            let mut cluster = with_older_edge(&[old], edge);
+            cluster.deploy(ADMIN, &[orders(new)]).unwrap();
+            let times = published(&cluster).unwrap_or_default();
+            assert_eq!(
+                (times.producer_tags, times.has_switch()),
+                expected,
+                "{old} to {new}"
+            );
+        }
+    }
+}
+
+#[test]
+fn servers_from_a_secret_get_a_warning_and_tags_before_any_switch() {
+    let mut cluster = Cluster::new();
+    assert!(warns(&mut cluster, &[orders("secret")], "topics-can-move"));
+    assert_eq!(
+        published(&cluster).unwrap().producer_tags,
+        ProducerTags::Issued
+    );
 }

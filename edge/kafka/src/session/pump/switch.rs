@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_kafka_client::login::RoundTrip;
 use tidegate_kafka_codec::{
     ApiKey, Frame, RequestHead, Struct, Value, error_response, peek_response, request, response,
@@ -85,7 +84,7 @@ impl Pump<'_> {
     }
 
     /// Rewrites a transactional request without its [`ProducerTag`], or fences a producer of another cluster. Returns
-    /// `None` if neither applies. An API that has no other cluster any more can still get tags.
+    /// `None` if neither applies. An API that issues no tags can still get them.
     pub(super) fn rewrite_transactional(
         &self,
         head: &RequestHead,
@@ -94,7 +93,7 @@ impl Pump<'_> {
         let (issuer, body) = Issuer::take(head, frame)?;
         let api = &self.advertised.api;
         let error = match issuer {
-            Issuer::Untagged if !self.has_new_cluster_id() => return None,
+            Issuer::Untagged if !self.fences_untagged() => return None,
             Issuer::Tagged(_) if !api.cluster.is_identified() => match head.key {
                 ApiKey::PRODUCE => ResponseError::NotLeaderOrFollower,
                 _ => ResponseError::NotCoordinator,
@@ -123,18 +122,11 @@ impl Pump<'_> {
         ProducerTag::of(self.advertised.api.cluster.id().as_deref())
     }
 
-    /// Whether the API has recently switched, and not just to other addresses of the same cluster.
-    fn has_new_cluster_id(&self) -> bool {
-        if !self.advertised.follows_switch() {
-            return false;
-        }
-        let last = self
-            .server
-            .live
-            .check_cluster(self.advertised.api.id.as_str());
-        let age_ms = last.id_changed_ms.map(|it| now_ms().saturating_sub(it));
-        age_ms
-            .is_some_and(|it| Duration::from_millis(it) < self.server.limits.stale_metadata_period)
+    fn fences_untagged(&self) -> bool {
+        let (api, live) = (&self.advertised.api, &self.server.live);
+        api.tags_producers()
+            && api.switched_ms.is_some()
+            && live.check_cluster(api.id.as_str()).fences_untagged
     }
 
     /// Adapts a request that is ready for the broker.
@@ -191,7 +183,7 @@ impl Pump<'_> {
             ApiKey::INIT_PRODUCER_ID if switch.new_producer == Some(pending.correlation) => {
                 edit_response(pending, frame, replace_producer_id);
             }
-            ApiKey::INIT_PRODUCER_ID | ApiKey::END_TXN => {
+            ApiKey::INIT_PRODUCER_ID | ApiKey::END_TXN if api.tags_producers() => {
                 edit_response(pending, frame, |body| self.producer_tag().add_to(body));
             }
             ApiKey::PRODUCE if switch.sequences.awaits(pending.correlation) => {

@@ -115,7 +115,7 @@ codes! {
         TenantsIgnored = "TENANTS_IGNORED": "A Kafka API was deployed before feature level 7, so edges of all tenants use its endpoint despite its `tenants`."
             => "Check or remove `tenants`, and deploy the API at level 7.",
         TopicsCanMove = "TOPICS_CAN_MOVE": "The topics of a Kafka API depend on a value that can change without a deployment, such as a token claim."
-            => "Before that value changes, stop consumers without a group, and reset their offsets.",
+            => "Before that value changes, stop consumers without a group, and reset their offsets. If it names the cluster, keep the data directories of edges, or restart all consumers afterwards.",
         SolaceVpnPort = "SOLACE_VPN_PORT": "An API names a Solace VPN, but may connect to the port of the default VPN."
             => "Put the VPN's AMQP port in the endpoint's `url`.",
         CertificateRevoked = "CERTIFICATE_REVOKED": "Edges serve a revoked certificate, because its replacement is not issued yet."
