@@ -7,6 +7,7 @@ use tidegate_control_admin_core::{
 use tidegate_model::{
     ErrorCode, Violation,
     access::{AccountLink, MEMBER_NAME_BYTES_MAX, check_access_name},
+    limits,
 };
 use tidegate_proto::admin::{v1 as proto, v1::UpdateUserRequest};
 use tidegate_state::{
@@ -16,9 +17,6 @@ use tidegate_state::{
 
 use crate::members;
 
-const DISPLAY_NAME_CHARS_MAX: usize = 128;
-/// The limit of RFC 5321.
-const EMAIL_CHARS_MAX: usize = 254;
 /// The limit of OpenID Connect for a subject.
 const LINK_CHARS_MAX: usize = 255;
 
@@ -38,13 +36,8 @@ pub(crate) fn user_name(requested: &str) -> Result<UserId, Violation> {
 
 /// Validates the display name and the e-mail address.
 pub(crate) fn check_profile(user: &User) -> Result<(), AdminError> {
-    bounded_name(
-        "display_name",
-        &user.display_name,
-        0,
-        DISPLAY_NAME_CHARS_MAX,
-    )?;
-    bounded_name("email", &user.email, 0, EMAIL_CHARS_MAX)?;
+    bounded_name("display_name", &user.display_name, 0, limits::DISPLAY_NAME)?;
+    bounded_name("email", &user.email, 0, limits::EMAIL)?;
     match user.email.is_empty() || user.email.contains('@') {
         true => Ok(()),
         false => Err(Violation::new("email", &user.email, "an e-mail address").into()),
@@ -248,7 +241,7 @@ mod tests {
             email: email.to_owned(),
             ..User::default()
         };
-        let long = "a".repeat(EMAIL_CHARS_MAX) + "@b";
+        let long = "a".repeat(limits::EMAIL) + "@b";
         let valid = ["", "a@b", "ada", &long].map(|email| check_profile(&user(email)).is_ok());
         assert_eq!(valid, [true, true, false, false]);
     }

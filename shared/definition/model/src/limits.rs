@@ -51,7 +51,19 @@ pub const PAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 pub const PAGE_SOURCE_BYTES_MAX: usize = 3 * PAGE_BYTES_MAX;
 /// Characters in the name of an application.
 pub const APPLICATION_NAME: usize = 128;
+/// Characters in the display name of a user.
+pub const DISPLAY_NAME: usize = 128;
+/// Characters in an e-mail address, as in RFC 5321.
+pub const EMAIL: usize = 254;
 /// Characters in the description of an application.
 pub const APPLICATION_DESCRIPTION: usize = 4096;
 /// Characters in an OAuth client ID.
 pub const CLIENT_ID: usize = 256;
+/// Bytes of an application's certificate, as PEM.
+pub const CLIENT_CERTIFICATE_BYTES: usize = 64 * 1024;
+/// API keys of a subscription, including invalid ones.
+pub const SUBSCRIPTION_KEYS: usize = 64;
+/// Metadata entries of a subscription.
+pub const SUBSCRIPTION_METADATA: usize = 25;
+/// Characters of a key or value in the metadata of a subscription.
+pub const SUBSCRIPTION_METADATA_TEXT: usize = 1024;

@@ -16,7 +16,8 @@ use crate::{
 };
 use crate::{permission::Scope, rollout::strategy::strategy};
 
-const DESCRIPTION_CHARS_MAX: usize = 1024;
+/// Maximum length of the description of a role, group or environment.
+pub const DESCRIPTION_CHARS_MAX: usize = 1024;
 const REVIEWERS_MAX: usize = 100;
 
 /// A custom role.
