@@ -1,0 +1,211 @@
+//! Translates groups.
+//!
+//! In Gravitee each member of a group has a role of their own in the group's APIs and applications. Here the group has the
+//! role. If the members differ, a *role group* is added for each role, and the group itself serves plans and pages.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tidegate_migration_item::{Body, GroupBody, Item, ItemKey, ItemKind};
+use tidegate_model::access::{PRIMARY_OWNER, Scope};
+
+use super::Mapped;
+use crate::{
+    names::Names,
+    output::Output,
+    source::{Group, Installation},
+};
+
+/// The scope of the roles with which a member manages the group.
+const GROUP_SCOPE: &str = "GROUP";
+
+/// What Gravitee's groups are here.
+#[derive(Debug, Default)]
+pub(super) struct Groups {
+    pub by_id: BTreeMap<String, MappedGroup>,
+    pub by_name: BTreeMap<String, Vec<Mapped>>,
+    /// The groups and role groups of each user, by the user's ID.
+    pub of_user: BTreeMap<String, BTreeSet<ItemKey>>,
+    /// The IDs of the groups that could not be read.
+    pub unread: BTreeSet<String>,
+}
+
+#[derive(Debug)]
+pub(super) struct MappedGroup {
+    pub group: Mapped,
+    pub default_api_role: Option<String>,
+    pub holders: Vec<RoleHolder>,
+}
+
+/// A group or role group whose members all have one role.
+#[derive(Debug)]
+pub(super) struct RoleHolder {
+    pub key: ItemKey,
+    pub scope: Scope,
+    /// The role's name in Gravitee.
+    pub role: String,
+}
+
+/// Adds an item for each group and role group.
+pub(super) fn translate(source: &Installation, names: &mut Names, out: &mut Output) -> Groups {
+    let unread = source
+        .unread
+        .iter()
+        .filter(|unread| unread.kind == ItemKind::Group);
+    let mut groups = Groups {
+        unread: unread.filter_map(|unread| unread.id.clone()).collect(),
+        ..Groups::default()
+    };
+    // First, so that no role group takes the name of a group.
+    let added: Vec<_> = source
+        .groups
+        .iter()
+        .map(|group| groups.add(group, names, out))
+        .collect();
+    let of_apis: BTreeSet<_> = source
+        .apis
+        .iter()
+        .flat_map(|api| &api.access.group_ids)
+        .collect();
+    let of_applications: BTreeSet<_> = source
+        .applications
+        .iter()
+        .flat_map(|application| &application.access.group_ids)
+        .collect();
+    for (group, mut mapped) in source.groups.iter().zip(added) {
+        for (scope, used) in [
+            (Scope::Api, &of_apis),
+            (Scope::Application, &of_applications),
+        ] {
+            let holders = match common_role(group, scope) {
+                Some(role) => vec![RoleHolder {
+                    key: key_of(group),
+                    scope,
+                    role: role.clone(),
+                }],
+                None => groups.split(group, scope, used.contains(&group.id), names, out),
+            };
+            mapped.holders.extend(holders);
+        }
+        groups.by_id.insert(group.id.clone(), mapped);
+    }
+    groups
+}
+
+impl Groups {
+    fn add(&mut self, group: &Group, names: &mut Names, out: &mut Output) -> MappedGroup {
+        let key = key_of(group);
+        let name = names.assign(&key, &group.name, out);
+        let users = group.members.iter().map(|member| &member.user_id);
+        out.items.push(self.item(&key, &name, String::new(), users));
+        if group
+            .members
+            .iter()
+            .any(|member| member.roles.contains_key(GROUP_SCOPE))
+        {
+            // Gravitee limits whom they invite and with which role; a lead has no such limits.
+            let message = "its administrators become plain members; give them the role LEAD to let them add members";
+            out.differs(&key, "group-administrators", "members", message);
+        }
+        let mapped = Mapped {
+            key: Some(key),
+            name,
+        };
+        self.by_name
+            .entry(group.name.clone())
+            .or_default()
+            .push(mapped.clone());
+        MappedGroup {
+            group: mapped,
+            default_api_role: group.default_roles.get(Scope::Api.name()).cloned(),
+            holders: Vec::new(),
+        }
+    }
+
+    /// Adds the role groups of one scope. A group that no object of the scope uses gets no new ones.
+    fn split(
+        &mut self,
+        group: &Group,
+        scope: Scope,
+        is_used: bool,
+        names: &mut Names,
+        out: &mut Output,
+    ) -> Vec<RoleHolder> {
+        let mut by_role = BTreeMap::<&String, Vec<&String>>::new();
+        for member in &group.members {
+            if let Some(role) = member.roles.get(scope.name()) {
+                by_role.entry(role).or_default().push(&member.user_id);
+            }
+        }
+        let with_role: usize = by_role.values().map(Vec::len).sum();
+        if is_used && scope == Scope::Api && with_role < group.members.len() {
+            let message = "its members without an API role do not see its private APIs in the portal; give them a role";
+            out.differs(&key_of(group), "member-without-role", "members", message);
+        }
+        let base = names.get(&key_of(group)).unwrap_or_default().to_owned();
+        let mut holders = Vec::new();
+        for (role, users) in by_role {
+            let key = ItemKey::role_group(&group.id, scope.name(), role);
+            if !is_used && !names.was_assigned(&key) {
+                continue;
+            }
+            let name = names.assign(&key, &format!("{base}-{}-{role}", scope.name()), out);
+            let description = format!(
+                "The members of {base} who have the {} role {role}.",
+                scope.name()
+            );
+            out.items.push(self.item(&key, &name, description, users));
+            let message = format!(
+                "its members have different roles, so the group {name:?} gives the role {role}; add and remove such members in both groups"
+            );
+            out.differs(&key_of(group), "group-split", "members", message);
+            holders.push(RoleHolder {
+                key,
+                scope,
+                role: role.clone(),
+            });
+        }
+        holders
+    }
+
+    /// Records the members of a group, and returns its item.
+    fn item<'a>(
+        &mut self,
+        key: &ItemKey,
+        name: &str,
+        description: String,
+        users: impl IntoIterator<Item = &'a String>,
+    ) -> Item {
+        for user in users {
+            self.of_user
+                .entry(user.clone())
+                .or_default()
+                .insert(key.clone());
+        }
+        Item {
+            key: key.clone(),
+            name: name.to_owned(),
+            needs: Vec::new(),
+            grants: Vec::new(),
+            body: Body::Group(GroupBody { description }),
+        }
+    }
+}
+
+fn key_of(group: &Group) -> ItemKey {
+    ItemKey::new(ItemKind::Group, &group.id)
+}
+
+/// Returns the role that all members have. That of an empty group is the one that a new member would get.
+fn common_role(group: &Group, scope: Scope) -> Option<&String> {
+    let mut roles = group
+        .members
+        .iter()
+        .map(|member| member.roles.get(scope.name()));
+    match roles.next() {
+        Some(first) => first.filter(|_| roles.all(|role| role == first)),
+        None => group
+            .default_roles
+            .get(scope.name())
+            .filter(|role| *role != PRIMARY_OWNER),
+    }
+}

@@ -1,0 +1,206 @@
+use serde_json::json;
+use tidegate_migration_item::{Body, Grant, Item, ItemKind, Party, RoleRef, Secret, UserBody};
+use tidegate_model::access::built_in_roles;
+
+use super::*;
+use crate::{
+    names::Existing,
+    source::{Access, Api, Group, GroupMember, MemberId, Role, Tag, Unread, User},
+};
+
+/// Has copies of the built-in roles, and an API of the group `g`, whose members have these API roles.
+fn installation(members: &[(&str, &str)]) -> Installation {
+    let roles = built_in_roles().iter().map(|role| Role {
+        id: format!("{}:{}", role.scope.name(), role.name),
+        name: role.name.clone(),
+        scope: role.scope.name().to_owned(),
+        is_system: matches!(role.name.as_str(), "ADMIN" | "PRIMARY_OWNER"),
+        permissions: serde_json::from_value(role.document()["permissions"].clone()).unwrap(),
+        ..Role::default()
+    });
+    let users = members.iter().map(|&(id, _)| User {
+        id: id.to_owned(),
+        source: "memory".to_owned(),
+        source_id: id.to_owned(),
+        status: "ACTIVE".to_owned(),
+        ..User::default()
+    });
+    let members = members.iter().map(|&(id, role)| GroupMember {
+        user_id: id.to_owned(),
+        roles: [("API".to_owned(), role.to_owned())].into(),
+    });
+    Installation {
+        roles: roles.collect(),
+        users: users.collect(),
+        groups: vec![Group {
+            id: "g".to_owned(),
+            name: "Team".to_owned(),
+            members: members.collect(),
+            ..Group::default()
+        }],
+        apis: vec![Api {
+            access: Access {
+                group_ids: vec!["g".to_owned()],
+                ..Access::default()
+            },
+            ..Api::default()
+        }],
+        ..Installation::default()
+    }
+}
+
+fn run(source: &Installation, sso: Option<&Sso>) -> (Directory, Output) {
+    let mut out = Output::default();
+    let directory = translate(source, sso, &mut Names::new(&Existing::default()), &mut out);
+    (directory, out)
+}
+
+fn item<'a>(out: &'a Output, id: &str) -> &'a Item {
+    out.items.iter().find(|item| item.key.id == id).unwrap()
+}
+
+fn has(out: &Output, code: &str) -> bool {
+    out.findings.iter().any(|finding| finding.code == code)
+}
+
+/// Returns the name and the built-in role of each member of the API.
+fn api_members(source: &Installation) -> Vec<String> {
+    let (directory, mut out) = run(source, None);
+    let grants = directory.grants(
+        &ItemKey::new(ItemKind::Api, "a"),
+        &source.apis[0].access,
+        &mut out,
+    );
+    let line = |grant: &Grant| match (&grant.with, grant.roles.as_slice()) {
+        (Party::Item(key), [RoleRef::BuiltIn(role)]) => {
+            format!("{} {role}", item(&out, &key.id).name)
+        }
+        other => panic!("{other:?}"),
+    };
+    grants.iter().map(line).collect()
+}
+
+#[test]
+fn a_role_is_built_in_only_if_it_allows_the_same() {
+    let mut source = installation(&[]);
+    let owner = source.roles.iter_mut().find(|role| role.id == "API:OWNER");
+    owner.unwrap().permissions.remove("MESSAGE");
+    let (directory, out) = run(&source, None);
+    let custom = out
+        .items
+        .iter()
+        .filter(|item| item.key.kind == ItemKind::Role);
+    let names: Vec<_> = custom.map(|item| item.name.as_str()).collect();
+    assert_eq!(names, ["ENVIRONMENT_ADMIN", "API_OWNER"]);
+    assert_eq!(directory.role("API:USER").unwrap().key, None);
+}
+
+#[test]
+fn a_page_for_users_of_an_api_is_not_one_for_all_consumers() {
+    let mut source = installation(&[]);
+    let page = json!({"accessControls": [{"referenceType": "ROLE", "referenceId": "API:USER"}]});
+    source.apis[0].export = Some(Secret(json!({"pages": [page]})));
+    let (directory, _) = run(&source, None);
+    assert_eq!(directory.role("API:USER").unwrap().name, "API_USER");
+    assert_eq!(directory.role("ENVIRONMENT:USER"), None);
+}
+
+#[test]
+fn a_group_is_split_only_if_its_members_differ() {
+    let mut source = installation(&[("ada", "OWNER"), ("bob", "OWNER")]);
+    assert_eq!(api_members(&source), ["team OWNER"]);
+    source.groups[0].members[1].roles.clear();
+    assert_eq!(api_members(&source), ["team-api-owner OWNER"]);
+    let (_, out) = run(&source, None);
+    assert_eq!(item(&out, "ada").grants.len(), 2);
+    assert_eq!(
+        item(&out, "bob").needs,
+        [ItemKey::new(ItemKind::Group, "g")]
+    );
+}
+
+#[test]
+fn a_primary_owner_in_a_group_owns_only_the_apis_of_that_group() {
+    let mut source = installation(&[("ada", "PRIMARY_OWNER"), ("bob", "USER")]);
+    let users = "team-api-user USER";
+    assert_eq!(api_members(&source), [users]);
+    source.groups[0]
+        .default_roles
+        .insert("API".to_owned(), "REVIEWER".to_owned());
+    assert_eq!(
+        api_members(&source),
+        ["team-api-primary_owner REVIEWER", users]
+    );
+    source.apis[0].access.owner = Some(MemberId::Group("g".to_owned()));
+    assert_eq!(
+        api_members(&source),
+        ["team-api-primary_owner PRIMARY_OWNER", users]
+    );
+}
+
+#[test]
+fn an_unknown_role_or_owner_grants_nothing() {
+    let mut source = installation(&[("ada", "GONE")]);
+    source.apis[0].access.owner = Some(MemberId::User("gone".to_owned()));
+    assert!(api_members(&source).is_empty());
+}
+
+#[test]
+fn an_unread_group_keeps_its_members_and_makes_names_uncertain() {
+    let mut source = installation(&[("ada", "USER")]);
+    assert_eq!(run(&source, None).0.groups("Team").len(), 1);
+    source.unread.push(Unread {
+        kind: ItemKind::Group,
+        id: Some("h".to_owned()),
+        api: None,
+        reason: String::new(),
+    });
+    let (directory, out) = run(&source, None);
+    assert_eq!(
+        ["g", "h", "Team"].map(|text| directory.groups(text).len()),
+        [1, 0, 0]
+    );
+    assert_eq!(
+        item(&out, "ada").grants[1].with,
+        Party::UnreadGroup("h".to_owned())
+    );
+}
+
+#[test]
+fn only_users_of_the_named_provider_are_linked_and_only_active_ones_enabled() {
+    let mut source = installation(&[("ada", "USER"), ("bob", "USER")]);
+    source.users[0].source = "idp".to_owned();
+    source.users[0].email = "Ada@shop.example".to_owned();
+    source.users[1].status = "PENDING".to_owned();
+    source.users[1].email = "no address".to_owned();
+    let sso = Sso {
+        source: "idp".to_owned(),
+        claim: "sub".to_owned(),
+    };
+    let (_, out) = run(&source, Some(&sso));
+    let ada = item(&out, "ada");
+    assert_eq!(ada.name, "ada@shop.example");
+    assert!(matches!(&ada.body, Body::User(user) if user.is_active() && user.link.is_some()));
+    assert_eq!(
+        item(&out, "bob").body,
+        Body::User(UserBody {
+            is_disabled: true,
+            ..UserBody::default()
+        })
+    );
+    assert!(has(&out, "invalid-profile"));
+    assert!(has(
+        &run(&installation(&[]), Some(&sso)).1,
+        "unknown-sso-source"
+    ));
+}
+
+#[test]
+fn a_restricted_tag_is_reported() {
+    let mut source = installation(&[]);
+    source.tags.push(Tag {
+        restricted_groups: vec!["g".to_owned()],
+        ..Tag::default()
+    });
+    assert!(has(&run(&source, None).1, "restricted-tag"));
+}

@@ -1,0 +1,136 @@
+//! Translates users, with their groups and their roles in the organisation and the environment.
+
+use tidegate_migration_item::{
+    Body, Grant, Item, ItemKey, ItemKind, Party, RoleRef, UserBody, UserLink,
+};
+use tidegate_model::{
+    access::{Scope, USER},
+    check_name, limits,
+};
+
+use super::{Sso, groups::Groups, roles::Roles};
+use crate::{
+    names::Names,
+    output::Output,
+    source::{Installation, User},
+};
+
+/// The providers for which Gravitee has the passwords. Their IDs of users are login names.
+const LOCAL_SOURCES: [&str; 2] = ["gravitee", "memory"];
+
+/// Adds an item for each user.
+pub(super) fn translate(
+    source: &Installation,
+    sso: Option<&Sso>,
+    roles: &Roles,
+    groups: &Groups,
+    names: &mut Names,
+    out: &mut Output,
+) {
+    let mut users: Vec<_> = source.users.iter().collect();
+    // Of two accounts with one address, the one in use gets the plain name.
+    users.sort_by_key(|user| !is_active(user));
+    for user in users {
+        let key = ItemKey::new(ItemKind::User, &user.id);
+        let wanted = match is_local(user) || user.email.is_empty() {
+            true => &user.source_id,
+            false => &user.email,
+        };
+        // Outside a group, the user would get the plans and pages that exclude it.
+        let needs: Vec<_> = groups
+            .of_user
+            .get(&user.id)
+            .into_iter()
+            .flatten()
+            .cloned()
+            .collect();
+        let unread = groups.unread.iter().cloned().map(Party::UnreadGroup);
+        let in_groups = needs.iter().cloned().map(Party::Item).chain(unread);
+        let mut grants = role_grants(&key, user, roles, out);
+        grants.extend(in_groups.map(|with| Grant {
+            with,
+            roles: Vec::new(),
+        }));
+        let item = Item {
+            name: names.assign(&key, wanted, out),
+            body: Body::User(body(&key, user, sso, out)),
+            key,
+            needs,
+            grants,
+        };
+        out.items.push(item);
+    }
+}
+
+fn is_active(user: &User) -> bool {
+    user.status == "ACTIVE"
+}
+
+fn is_local(user: &User) -> bool {
+    LOCAL_SOURCES.contains(&user.source.as_str())
+}
+
+fn role_grants(key: &ItemKey, user: &User, roles: &Roles, out: &mut Output) -> Vec<Grant> {
+    let mut in_organization = roles.map(key, Scope::Organization, &user.organization_roles, out);
+    // Every user has this role without a membership.
+    in_organization.retain(|role| !matches!(role, RoleRef::BuiltIn(name) if name == USER));
+    let in_environment = roles.map(key, Scope::Environment, &user.environment_roles, out);
+    [
+        (Party::Organization, in_organization),
+        (Party::Environment, in_environment),
+    ]
+    .into_iter()
+    .filter(|(_, roles)| !roles.is_empty())
+    .map(|(with, roles)| Grant { with, roles })
+    .collect()
+}
+
+fn body(key: &ItemKey, user: &User, sso: Option<&Sso>, out: &mut Output) -> UserBody {
+    let link = sso
+        .filter(|sso| sso.source == user.source && !user.source_id.is_empty())
+        .map(|sso| UserLink {
+            claim: sso.claim.clone(),
+            value: user.source_id.clone(),
+        });
+    if link.is_none() && is_active(user) {
+        if is_local(user) {
+            let message =
+                "passwords and tokens do not move; set a password with `tidegate user password`";
+            out.differs(key, "password-not-moved", "", message);
+        } else {
+            let message = format!(
+                "the user logs in through {:?}; if that is your OpenID provider, pass it as --sso-source, or else use `tidegate user link`",
+                user.source
+            );
+            out.differs(key, "login-not-linked", "", message);
+        }
+    }
+    // An unusable profile must not cost the user their memberships.
+    let mut profile = |field: &str, text: &str, chars_max: usize, has_form: bool| {
+        if text.is_empty()
+            || (has_form && text.chars().count() <= chars_max && check_name(text).is_ok())
+        {
+            return text.to_owned();
+        }
+        let message =
+            "the value is not valid here, and is left out; set it with `tidegate user update`";
+        out.differs(key, "invalid-profile", field, message);
+        String::new()
+    };
+    UserBody {
+        display_name: profile(
+            "displayName",
+            &user.display_name,
+            limits::DISPLAY_NAME,
+            true,
+        ),
+        email: profile(
+            "email",
+            &user.email,
+            limits::EMAIL,
+            user.email.contains('@'),
+        ),
+        is_disabled: !is_active(user),
+        link,
+    }
+}
