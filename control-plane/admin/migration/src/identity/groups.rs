@@ -1,0 +1,46 @@
+//! Stores groups.
+
+use serde_json::{Value, json};
+use tidegate_control_admin_core::{AdminError, resource::plain::Plain};
+use tidegate_control_admin_identity::users;
+use tidegate_migration_item::{Body, Item};
+
+use super::documents;
+use crate::importer::{Context, Importer};
+
+const KIND: Plain = Plain(&users::Groups);
+
+/// A group has nothing to withdraw: its memberships are the grants of users, APIs and applications.
+pub(crate) struct Groups;
+
+impl Importer for Groups {
+    fn local_id(&self, item: &Item) -> String {
+        item.name.to_lowercase()
+    }
+
+    fn observe(&self, cx: &mut Context<'_>, id: &str) -> Result<Option<Value>, AdminError> {
+        documents::observe(cx, KIND, id)
+    }
+
+    fn put(&self, cx: &mut Context<'_>, item: &Item, _step: u32) -> Result<(), AdminError> {
+        let Body::Group(body) = &item.body else {
+            return Err(AdminError::field("body", "a group"));
+        };
+        let id = cx
+            .resolve(&item.key)?
+            .unwrap_or_else(|| self.local_id(item));
+        documents::put(cx, KIND, &id, json!(body))
+    }
+
+    fn restrict(&self, _cx: &mut Context<'_>, _id: &str, _item: &Item) -> Result<(), AdminError> {
+        Ok(())
+    }
+
+    fn close(&self, _cx: &mut Context<'_>, _id: &str) -> Result<(), AdminError> {
+        Ok(())
+    }
+
+    fn remove(&self, _cx: &mut Context<'_>, _id: &str) -> Result<(), AdminError> {
+        Ok(())
+    }
+}

@@ -1,0 +1,113 @@
+use serde_json::{Value, json};
+use tidegate_control_access::{ROLES, USERS, User, role};
+use tidegate_migration_item::{Body, Item, ItemKey, ItemKind, RoleBody, UserBody, UserLink};
+use tidegate_model::access::Scope;
+use tidegate_proto::admin::v1::migrate_item_response::Outcome;
+use tidegate_state::{Collection as _, EnvironmentId, UserId};
+
+use super::{Roles, Users};
+use crate::testing::Fixture;
+
+fn item(kind: ItemKind, name: &str, body: Body) -> Item {
+    Item {
+        name: name.to_owned(),
+        body,
+        ..Item::unmappable(ItemKey::new(kind, name))
+    }
+}
+
+fn linked(name: &str, is_disabled: bool) -> Item {
+    let link = Some(UserLink {
+        claim: "sub".to_owned(),
+        value: "7".to_owned(),
+    });
+    item(
+        ItemKind::User,
+        name,
+        Body::User(UserBody {
+            link,
+            is_disabled,
+            ..UserBody::default()
+        }),
+    )
+}
+
+fn stored(fixture: &Fixture, name: &str) -> User {
+    User::get(&fixture.cluster.state, &UserId::unchecked(name))
+        .unwrap()
+        .unwrap()
+        .value
+}
+
+fn edit_kim(fixture: &mut Fixture, edit: impl FnOnce(&mut User)) {
+    let mut user = stored(fixture, "kim");
+    edit(&mut user);
+    fixture
+        .cluster
+        .write(USERS.put_op(EnvironmentId::NONE, user.record()));
+}
+
+#[test]
+fn a_login_is_no_edit() {
+    let (mut fixture, kim) = (Fixture::default(), linked("kim", false));
+    assert_eq!(fixture.put(&Users, &kim).outcome(), Outcome::Created);
+    edit_kim(&mut fixture, |user| {
+        user.external_id.push_str("bound");
+        user.display_name.push_str("Kim");
+        user.last_login_ms = 1;
+    });
+    assert_eq!(fixture.put(&Users, &kim).outcome(), Outcome::Unchanged);
+}
+
+#[test]
+fn an_edited_user_is_still_disabled_with_gravitee() {
+    let (mut fixture, kim) = (Fixture::default(), linked("kim", false));
+    fixture.put(&Users, &kim);
+    edit_kim(&mut fixture, |user| user.display_name.push_str("Kim"));
+    assert_eq!(fixture.put(&Users, &kim).outcome(), Outcome::EditedHere);
+    fixture.restrict(&Users, &linked("kim", true));
+    let user = stored(&fixture, "kim");
+    assert_eq!((user.disabled, user.display_name.as_str()), (true, "Kim"));
+}
+
+#[test]
+fn a_user_whose_link_is_taken_gets_it_when_it_is_free() {
+    let (mut fixture, lee) = (Fixture::default(), linked("lee", false));
+    fixture.put(&Users, &linked("kim", false));
+    assert_eq!(fixture.put(&Users, &lee).problems[0].code, "link-taken");
+    assert_eq!(stored(&fixture, "lee").link, None);
+    edit_kim(&mut fixture, |user| user.link = None);
+    fixture.put(&Users, &lee);
+    assert!(stored(&fixture, "lee").link.is_some());
+}
+
+fn planner(letters: &str) -> Item {
+    let body = RoleBody {
+        scope: "API".to_owned(),
+        permissions: [("PLAN".to_owned(), letters.to_owned())].into(),
+        ..RoleBody::default()
+    };
+    item(ItemKind::Role, "PLANNER", Body::Role(body))
+}
+
+fn permissions(fixture: &Fixture) -> Value {
+    let found = role(&fixture.cluster.state, Scope::Api, "PLANNER").unwrap();
+    found.unwrap().document()["permissions"].clone()
+}
+
+#[test]
+fn an_edited_role_loses_only_what_gravitee_withdraws() {
+    let mut fixture = Fixture::default();
+    assert_eq!(
+        fixture.put(&Roles, &planner("RU")).outcome(),
+        Outcome::Created
+    );
+    let edited = json!({"scope": "API", "permissions": {"plan": ["R", "U"], "LOG": "R"}});
+    fixture.cluster.put(ROLES, "PLANNER", &edited);
+    let changed = planner("CR");
+    fixture.restrict(&Roles, &changed);
+    fixture.put(&Roles, &changed);
+    assert_eq!(permissions(&fixture), json!({"LOG": "R", "PLAN": "R"}));
+    fixture.remove(&Roles, &changed.key);
+    assert_eq!(permissions(&fixture), json!({}));
+}
