@@ -99,10 +99,11 @@ pub(super) const RULES: &[Rule] = &[
         workspace: &["tidegate-check", "tidegate-model", "tidegate-wsdl"],
         never: PURE,
     },
+    leaf("tidegate-migration-item", PURE),
     leaf("tidegate-keystore", PURE),
     Rule {
         name: "tidegate-certificate",
-        workspace: &["tidegate-model"],
+        workspace: &["tidegate-keystore", "tidegate-model"],
         never: PURE,
     },
     leaf("tidegate-identity", PURE),
