@@ -25,6 +25,7 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/login.proto",
     "tidegate/admin/v1/media.proto",
     "tidegate/admin/v1/member.proto",
+    "tidegate/admin/v1/migration.proto",
     "tidegate/admin/v1/notifier.proto",
     "tidegate/admin/v1/page.proto",
     "tidegate/admin/v1/quota.proto",

@@ -144,6 +144,9 @@ pub const SECRETS_ROTATION: u32 = 7;
 /// Level from which the record of a removed node has its address.
 pub const REMOVED_ADDRESSES: u32 = 7;
 
+/// Level that introduces the records of migrations from Gravitee.
+pub const MIGRATION: u32 = 7;
+
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {

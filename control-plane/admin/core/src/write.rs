@@ -16,6 +16,8 @@ pub struct PreparedWrite {
     /// Response data for the client. It is stored with the write, for retries.
     pub response: Bytes,
     pub impact: ImpactScope,
+    /// Whether it copies what has happened in another product. It then sends no notification, and its caller owns nothing.
+    pub is_migration: bool,
 }
 
 impl PreparedWrite {

@@ -48,7 +48,8 @@ impl PropertyKeys {
         }
     }
 
-    fn new(cluster_key: Arc<dyn Signer>) -> Self {
+    /// Derives from one cluster key, which is never rotated.
+    pub fn new(cluster_key: Arc<dyn Signer>) -> Self {
         Self {
             signer: cluster_key,
             keyring: None,

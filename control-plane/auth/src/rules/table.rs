@@ -234,6 +234,14 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         ],
     ),
     (
+        "tidegate.admin.v1.MigrationService",
+        &[
+            ("ListMigrated", Write, Administrator),
+            ("ListNames", Write, Administrator),
+            ("MigrateItem", Write, Administrator),
+        ],
+    ),
+    (
         "tidegate.admin.v1.NotifierService",
         &[
             ("GetNotifier", Read, PerResource),

@@ -31,6 +31,7 @@ use tidegate_control_admin_identity::{
     tokens::{RecoveryService, TokenService},
     users::{PasswordChecks, UserService},
 };
+use tidegate_control_admin_migration::MigrationService;
 use tidegate_control_admin_monitoring::{
     alerts::AlertService,
     analytics::AnalyticsService,
@@ -63,9 +64,10 @@ use tidegate_proto::{
         edge_service_server::EdgeServiceServer,
         environment_service_server::EnvironmentServiceServer,
         login_service_server::LoginServiceServer, media_service_server::MediaServiceServer,
-        member_service_server::MemberServiceServer, notifier_service_server::NotifierServiceServer,
-        page_service_server::PageServiceServer, quota_service_server::QuotaServiceServer,
-        recovery_service_server::RecoveryServiceServer,
+        member_service_server::MemberServiceServer,
+        migration_service_server::MigrationServiceServer,
+        notifier_service_server::NotifierServiceServer, page_service_server::PageServiceServer,
+        quota_service_server::QuotaServiceServer, recovery_service_server::RecoveryServiceServer,
         resource_service_server::ResourceServiceServer, review_service_server::ReviewServiceServer,
         rollout_service_server::RolloutServiceServer, score_service_server::ScoreServiceServer,
         subscription_service_server::SubscriptionServiceServer,
@@ -164,6 +166,7 @@ fn add_apis(
         files: Arc::clone(&files),
         subscriptions: subscriptions.clone(),
     };
+    let migration = MigrationService::new(&files);
     let files: Arc<dyn ApiFiles> = files;
     let apis = Arc::new(ApiService {
         store: store(),
@@ -198,6 +201,9 @@ fn add_apis(
         .add_service(
             AutomationServiceServer::new(automation)
                 .max_decoding_message_size(API_MESSAGE_BYTES_MAX),
+        )
+        .add_service(
+            MigrationServiceServer::new(migration).max_decoding_message_size(API_MESSAGE_BYTES_MAX),
         )
         .add_service(RolloutServiceServer::new(rollouts))
         .add_service(EnvironmentServiceServer::new(environments))

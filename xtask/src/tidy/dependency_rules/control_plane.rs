@@ -178,6 +178,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-admin-core",
             "tidegate-control-admin-governance",
             "tidegate-control-admin-identity",
+            "tidegate-control-admin-migration",
             "tidegate-control-admin-monitoring",
             "tidegate-control-admin-portal",
             "tidegate-control-admin-subscriptions",

@@ -20,7 +20,11 @@ pub struct Owners;
 
 impl WriteRule for Owners {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
-        add_owners(write.state, write.principal, &mut write.prepared.ops)
+        let principal = match write.prepared.is_migration {
+            true => &Principal::unrestricted(write.state),
+            false => write.principal,
+        };
+        add_owners(write.state, principal, &mut write.prepared.ops)
     }
 }
 

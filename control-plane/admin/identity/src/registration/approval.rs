@@ -16,6 +16,9 @@ pub struct ApprovalMail;
 
 impl WriteRule for ApprovalMail {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        if write.prepared.is_migration {
+            return Ok(());
+        }
         for op in &write.prepared.ops {
             let Op::PutDocument(put) = op else { continue };
             if put.kind != USERS.kind {

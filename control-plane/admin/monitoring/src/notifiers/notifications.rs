@@ -26,6 +26,9 @@ pub struct Notifications;
 
 impl WriteRule for Notifications {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        if write.prepared.is_migration {
+            return Ok(());
+        }
         add_notifications(
             write.state,
             write.txn,

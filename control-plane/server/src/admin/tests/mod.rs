@@ -3,9 +3,11 @@
 mod certificates;
 mod cluster;
 mod dictionaries;
+mod exclusions;
 mod impact;
 mod indexes;
 mod kafka_switch;
+mod migration;
 mod moved_topics;
 mod notifier_limits;
 mod older_edges;

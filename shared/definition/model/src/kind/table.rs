@@ -83,6 +83,7 @@ pub enum Kind {
     InboxEvents,
     MediaContent,
     MediaLock,
+    MigrationRecord,
     Notification,
     PageOutline,
     PageRevision,
@@ -223,7 +224,7 @@ impl Kind {
             // These are audited as events of their API, asset or alert.
             Self::Review | Self::Rollout | Self::AssetRollout | Self::AlertMute => document.audit(&[]),
             Self::AlertHistory | Self::AlertStatus | Self::ExpiryNotice | Self::RolloutFigures => document.audit(&[]),
-            Self::AuditExport | Self::Inbox | Self::UsedId => global.audit(&[]),
+            Self::AuditExport | Self::Inbox | Self::MigrationRecord | Self::UsedId => global.audit(&[]),
             Self::AcceptedTerms | Self::AppliedManifest | Self::CertificateStatus | Self::InboxEvents | Self::MediaContent | Self::MediaLock | Self::Notification
             | Self::PageOutline | Self::PageRevision | Self::PageTree | Self::Specification => document.guard(Derived).audit(&[]),
         }

@@ -1,0 +1,208 @@
+//! The record of where an object came from. It outlives its object, so that no run creates again what was deleted here.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use tidegate_control_access::{decode, encode};
+use tidegate_control_admin_core::{AdminError, PreparedWrite, bounded, mint::resource_id};
+use tidegate_migration_item::{ItemKey, ItemKind};
+use tidegate_model::Kind;
+use tidegate_proto::admin::v1::MigrationSource;
+use tidegate_state::{
+    Collection as _, DocumentRecord, Documents, EnvironmentId, Page, Resource, ResourceKind,
+    StateReader, key::resource, level,
+};
+
+use crate::objects::{self, Object};
+
+/// Maximum length of an ID of Gravitee, and of the name of an installation.
+pub(crate) const ID_CHARS_MAX: usize = 256;
+
+/// They are global, because users and roles are.
+const RECORDS: Documents<'static> = Documents {
+    kind: Kind::MigrationRecord.name(),
+    level: level::MIGRATION,
+    is_global: true,
+};
+
+/// An environment of Gravitee, in lower case.
+#[derive(Clone, Default)]
+pub(crate) struct Source {
+    pub name: String,
+    pub organization: String,
+    pub environment: String,
+}
+
+impl Source {
+    pub(crate) fn parse(source: Option<&MigrationSource>) -> Result<Self, AdminError> {
+        let source = source.cloned().unwrap_or_default();
+        let field = |path: &str, text: &str| {
+            bounded(path, text, 1, ID_CHARS_MAX).map(|()| text.to_lowercase())
+        };
+        Ok(Self {
+            name: field("source.name", &source.name)?,
+            organization: field("source.organization", &source.organization)?,
+            environment: field("source.environment", &source.environment)?,
+        })
+    }
+}
+
+/// What the runs so far have done to one object.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Record {
+    /// The ID in Gravitee.
+    pub id: String,
+    pub local_id: String,
+    pub name: String,
+    /// The API of a subscription.
+    pub api_id: String,
+    /// The digest of the last item that was stored, at least in part.
+    pub written: String,
+    /// The digest of the last item whose withdrawals have reached the object.
+    pub restricted: String,
+    /// The digest of the object as a run has left it. Any other means that it was edited here.
+    pub observed: String,
+    pub status: Status,
+    /// The importer's own data.
+    pub memo: Value,
+    /// The memberships that were written.
+    pub grants: Value,
+}
+
+/// How far an object matches the item that was last written.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Status {
+    /// Storing it has failed or not ended, so nothing may depend on it.
+    #[default]
+    Incomplete,
+    /// It works, but the next run must store it again.
+    Outdated,
+    Complete,
+    /// Gravitee no longer has it.
+    Removed,
+}
+
+/// A stored record with its object.
+pub(crate) struct Migrated {
+    pub record: Record,
+    pub revision: u64,
+    /// `None` if it was deleted.
+    pub object: Option<Object>,
+}
+
+/// The records of one migration.
+#[derive(Clone, Copy)]
+pub(crate) struct Records<'a> {
+    pub source: &'a Source,
+    pub environment: &'a EnvironmentId,
+}
+
+impl Records<'_> {
+    pub(crate) fn get(
+        self,
+        state: &dyn StateReader,
+        key: &ItemKey,
+    ) -> Result<Option<Migrated>, AdminError> {
+        let stored = RECORDS.get(state, EnvironmentId::NONE, &self.id(key))?;
+        stored.map(|it| self.read(state, key.kind, &it)).transpose()
+    }
+
+    pub(crate) fn list(
+        self,
+        state: &dyn StateReader,
+        kind: ItemKind,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Page<Migrated>, AdminError> {
+        let prefix = self.prefix(kind);
+        let page = RECORDS.list(
+            state,
+            EnvironmentId::NONE,
+            after.or(Some(prefix.as_str())),
+            limit,
+        )?;
+        let own = page
+            .items
+            .iter()
+            .filter(|it| it.value.id.starts_with(&prefix));
+        let items = own
+            .map(|it| self.read(state, kind, it))
+            .collect::<Result<Vec<_>, _>>()?;
+        Ok(Page {
+            items,
+            next: page.next.filter(|id| id.starts_with(&prefix)),
+        })
+    }
+
+    /// Returns the write that replaces the record `before`. It has no operation if nothing has changed.
+    pub(crate) fn put(
+        self,
+        key: &ItemKey,
+        before: Option<&Migrated>,
+        record: &Record,
+    ) -> PreparedWrite {
+        let (id, mut write) = (self.id(key), PreparedWrite::default());
+        let revision = before.map_or(0, |it| it.revision);
+        write
+            .preconditions
+            .push(RECORDS.precondition(EnvironmentId::NONE, &id, revision));
+        match before {
+            // A new object gets a new record, because `read` compares their ages.
+            Some(Migrated { object: None, .. }) => {
+                write.ops.push(RECORDS.delete_op(EnvironmentId::NONE, &id))
+            }
+            Some(before) if before.record == *record => return write,
+            _ => {}
+        }
+        let environment = resource(ResourceKind::Environment, "", self.environment);
+        let document = DocumentRecord {
+            name: id.clone(),
+            id,
+            keys: Vec::new(),
+            document: encode(record).into(),
+            owners: Vec::from_iter((!key.kind.is_shared()).then_some(environment)),
+        };
+        write
+            .ops
+            .push(RECORDS.put_op(EnvironmentId::NONE, document));
+        write
+    }
+
+    /// Returns the start of the IDs of all records of a kind.
+    pub(crate) fn prefix(self, kind: ItemKind) -> String {
+        let mut scope = vec![self.source.name.as_str(), self.source.organization.as_str()];
+        if !kind.is_shared() {
+            scope.extend([self.source.environment.as_str(), self.environment.as_str()]);
+        }
+        format!("{}/", resource_id(&kind.to_string(), &scope.join("\0")))
+    }
+
+    fn id(self, key: &ItemKey) -> String {
+        format!(
+            "{}{}",
+            self.prefix(key.kind),
+            resource_id(RECORDS.kind, &key.id)
+        )
+    }
+
+    fn read(
+        self,
+        state: &dyn StateReader,
+        kind: ItemKind,
+        stored: &Resource<DocumentRecord>,
+    ) -> Result<Migrated, AdminError> {
+        let record: Record = decode(&stored.value)?;
+        // A later user with the name of a deleted one is another person, and must not get that one's roles.
+        let is_same = |it: &Object| {
+            !objects::is_identified_by_name(kind) || it.created_ms == stored.created_ms
+        };
+        let object =
+            objects::find(state, self.environment, kind, &record.local_id)?.filter(is_same);
+        Ok(Migrated {
+            record,
+            revision: stored.revision,
+            object,
+        })
+    }
+}
