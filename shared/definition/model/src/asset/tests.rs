@@ -175,6 +175,11 @@ fn recognises_management_api_response() {
         (
             r#"{"id": "d", "key": "d", "name": "D", "type": "MANUAL", "properties": {"a": "b"}, "state": "STOPPED"}"#,
             AssetKind::Dictionary,
+            None,
+        ),
+        (
+            "{apiVersion: tidegate/v1, kind: Dictionary, metadata: {name: d}, spec: {type: manual, properties: {a: b}, state: stopped}}",
+            AssetKind::Dictionary,
             Some(false),
         ),
         (ORGANIZATION, AssetKind::Organization, None),

@@ -76,8 +76,21 @@ pub(super) fn read_manifest(
     read(kind, spec, take_text(&mut metadata, "etag"))
 }
 
+/// Reads a response of Gravitee's management API.
+pub(super) fn read_response(
+    kind: AssetKind,
+    mut document: JsonObject,
+) -> Result<SourceDocument, Vec<Violation>> {
+    // There `state` tells whether a dictionary is polled, so a manual one is stopped even while it is deployed.
+    let label = document.get("type").and_then(Value::as_str);
+    if kind == AssetKind::Dictionary && label.is_some_and(|label| is_same_label("manual", label)) {
+        document.shift_remove("state");
+    }
+    read(kind, document, None)
+}
+
 /// Canonicalises an asset.
-pub(super) fn read(
+fn read(
     kind: AssetKind,
     mut document: JsonObject,
     etag: Option<String>,

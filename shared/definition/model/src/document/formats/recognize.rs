@@ -56,7 +56,7 @@ fn read(value: Value) -> Result<SourceDocument, Vec<Violation>> {
         return envelope::read(document);
     }
     if let Some(kind) = asset::detect_kind(&document) {
-        return asset::read(kind, document, None);
+        return asset::read_response(kind, document);
     }
     let markers = [
         "definitionVersion",
