@@ -30,7 +30,7 @@ pub fn unsupported(kind: &str, name: &str) -> Violation {
 /// # Errors
 /// Fails on a syntax error, with line and column, or unless there is exactly one document.
 pub fn parse_value(name: &str, content: &[u8]) -> Result<Value, Violation> {
-    parse_single(name, content, SourceOptions::DEFINITION)
+    parse_single(name, content, SourceOptions::MANIFEST)
 }
 
 /// As [`parse_value`], for a kind of file with other options.
@@ -121,7 +121,7 @@ impl WrittenDocument {
 /// # Errors
 /// Fails on a syntax error, with line and column, or if there is no document.
 pub fn split_file(name: &str, content: &[u8]) -> Result<Vec<WrittenDocument>, Violation> {
-    let values = source::parse(content, SourceOptions::DEFINITION)
+    let values = source::parse(content, SourceOptions::MANIFEST)
         .or_else(|error| large_pages(content).ok_or(error))
         .map_err(|error| error.into_violation(name))?;
     if values.is_empty() {
@@ -151,7 +151,7 @@ fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
     }
     let options = SourceOptions {
         bytes_max: PAGE_SOURCE_BYTES_MAX,
-        ..SourceOptions::DEFINITION
+        ..SourceOptions::MANIFEST
     };
     let documents = source::parse(content, options).ok()?;
     let is_page = |one: &source::Located| {

@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::{
     ApiDocument, DEPTH_MAX, DocumentFormat, ExportInfo, SOURCE_BYTES_MAX, SourceDocument, export,
-    parse_source, to_yaml,
+    parse_source, parse_value, to_yaml,
 };
 use crate::{api::Api, validate::validate_api};
 
@@ -173,7 +173,7 @@ fn rejects_bad_files_with_position() {
             "line 1 has a no-break space",
         ),
         (b"{} x".to_vec(), "x:1:4", "the end of the file"),
-        ("{}".repeat(5001).into_bytes(), "x:1:", "at most 5000"),
+        ("{}".repeat(10_001).into_bytes(), "x:1:", "at most 10000"),
         (vec![b' '; SOURCE_BYTES_MAX + 1], "x", "4194304 bytes"),
         (deep("[", "]").into_bytes(), "x:1:65", "64 levels"),
         (deep("{\"a\":[", "]}").into_bytes(), "x:1:", "64 levels"),
@@ -420,5 +420,42 @@ proptest! {
             let text = export(&canonical, spelling, &ExportInfo::default());
             prop_assert_eq!(&one_api("x", text.as_bytes()).canonical, &canonical, "{:?}: {}", spelling, text);
         }
+    }
+}
+
+#[test]
+fn an_integer_keeps_its_spelling_and_its_value() {
+    for (written, value) in [
+        ("0010457", 10_457),
+        ("+49", 49),
+        ("-01", -1),
+        ("0x1F", 31),
+        ("0o17", 15),
+    ] {
+        let read = parse_value("x", format!("value: {written}").as_bytes());
+        assert_eq!(read.unwrap(), json!({"value": written}));
+        assert_eq!(crate::text::parse_integer(written), Some(value));
+    }
+    let numbers = parse_value("x", b"a: [0, -0, 10, -7, 0.5]").unwrap();
+    assert_eq!(numbers, json!({"a": [0, 0, 10, -7, 0.5]}));
+}
+
+#[test]
+fn a_number_with_a_comma_is_an_error() {
+    for rest in ["0,15}", "1,000, c: 1}", "1.000,5}", "1,000/minute}"] {
+        let violation = parse_value("x", format!("a: {{b: {rest}").as_bytes()).unwrap_err();
+        assert_eq!(
+            (&*violation.path, &*violation.value),
+            ("a.b", "a number with a comma")
+        );
+    }
+    for text in [
+        "a: [0,15]",
+        "a: {200: 1,404: 2}",
+        "a: {b: '0,15'}",
+        "a: 0,15",
+        "200: 1\n404:",
+    ] {
+        parse_value("x", text.as_bytes()).unwrap();
     }
 }

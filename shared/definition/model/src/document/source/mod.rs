@@ -7,6 +7,7 @@ mod line_index;
 mod parse;
 mod reindent;
 mod scalar;
+mod split_number;
 mod yaml;
 
 pub use limits::{DEPTH_MAX, SOURCE_BYTES_MAX, SourceOptions};

@@ -12,6 +12,7 @@ use super::{
     limits::Budget,
     line_index::LineIndex,
     parse::{Located, field_path},
+    split_number::SplitNumber,
 };
 
 /// The key that merges other objects into its own (yaml.org/type/merge).
@@ -87,6 +88,7 @@ struct Loader {
     /// The line of the first value of the document.
     first_line: Option<usize>,
     index: LineIndex,
+    split_number: SplitNumber,
 }
 
 impl Loader {
@@ -100,6 +102,7 @@ impl Loader {
             root: None,
             first_line: None,
             index: LineIndex::default(),
+            split_number: SplitNumber::Absent,
         }
     }
 
@@ -114,6 +117,7 @@ impl Loader {
             self.first_line.get_or_insert(location.line);
             self.record_line(&event, location.line);
         }
+        self.reject_split_number(&event, location)?;
         match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let value = match self.pending_path() {
@@ -155,6 +159,28 @@ impl Loader {
             Event::DocumentEnd => self.end_document(location),
             Event::StreamStart | Event::StreamEnd | Event::Nothing => Ok(()),
         }
+    }
+
+    fn reject_split_number(
+        &mut self,
+        event: &Event<'_>,
+        location: Location,
+    ) -> Result<(), SourceError> {
+        let is_key = matches!(
+            self.open.last(),
+            Some(OpenCollection::Object { key: None, .. })
+        );
+        self.split_number = self.split_number.after(event, is_key, location);
+        if let SplitNumber::Found(at) = self.split_number
+            && self.options.keeps_spelling
+            && let Some(OpenCollection::Object { fields, path, .. }) = self.open.last()
+            && let Some(name) = fields.keys().next_back()
+        {
+            let expected = "a number such as 0.15 or 1000, or a text in quotes";
+            let error = SourceError::new(at, "a number with a comma", expected);
+            return Err(error.at(&field_path(path, name)));
+        }
+        Ok(())
     }
 
     /// Records where a list item or a key begins.
