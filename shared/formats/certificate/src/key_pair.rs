@@ -108,9 +108,10 @@ pub fn names_and_validity(chain: &str) -> Option<(Vec<String>, Validity)> {
     describe(&CertificateDer::from_pem_slice(chain.as_bytes()).ok()?)
 }
 
-/// The parser would skip a block that is indented, or follows a byte order mark.
+/// The parser would skip a block that is indented, is on one line, or follows a byte order mark.
 fn trim_lines(text: &str) -> String {
-    text.split(['\n', '\r', '\u{feff}'])
+    tidegate_keystore::restore_pem_lines(text)
+        .split(['\n', '\r', '\u{feff}'])
         .flat_map(|line| [line.trim(), "\n"])
         .collect()
 }

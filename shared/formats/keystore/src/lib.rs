@@ -17,6 +17,6 @@ mod tests;
 
 pub use error::StoreError;
 pub use identity::Identity;
-pub use pem::{pem_certificates, pem_identity};
+pub use pem::{pem_certificates, pem_identity, restore_pem_lines};
 pub use source::{confine_files, decode_content, read_file};
 pub use store::{StoreAccess, identity, trusted_certificates};

@@ -6,7 +6,7 @@ use rustls_pki_types::PrivateKeyDer;
 use crate::{
     error::StoreError,
     jks,
-    pem::{pem_certificates, pem_identity},
+    pem::{pem_certificates, pem_identity, restore_pem_lines},
     source::decode_content,
     store::{StoreAccess, identity, trusted_certificates},
 };
@@ -223,4 +223,17 @@ fn a_byte_order_mark_hides_no_section_of_pem() {
     let key = format!("\u{feff}{}", key.serialize_pem());
     let identity = pem_identity(chain.as_bytes(), key.as_bytes()).unwrap();
     assert_eq!(identity.chain.len(), 2);
+}
+
+#[test]
+fn pem_on_one_line_is_read() {
+    let made = make("a.test");
+    let (chain, key) = (made.pem.0.repeat(2), &made.pem.1);
+    for gap in ["", " "] {
+        let (chain, key) = (chain.replace('\n', gap), key.replace('\n', gap));
+        let read = pem_identity(chain.as_bytes(), key.as_bytes()).unwrap();
+        assert_eq!((read.chain.len(), &read.key), (2, &made.key));
+        assert!(pem_certificates(format!("# {chain}").as_bytes()).is_err());
+    }
+    assert_eq!(restore_pem_lines(&chain), chain);
 }

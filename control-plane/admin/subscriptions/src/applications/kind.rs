@@ -11,6 +11,7 @@ use tidegate_control_admin_core::{
     mint,
     resource::{Declarative, Header, Prepared, Request, ResourceType, by_id_or_name},
 };
+use tidegate_keystore::restore_pem_lines;
 use tidegate_model::{
     Kind,
     access::{Action, Permission},
@@ -103,7 +104,9 @@ impl Declarative for ApplicationType {
             name: document.name.clone(),
             description: document.description.clone(),
             client_id: document.client_id.clone().unwrap_or_default(),
-            client_certificate: document.client_certificate.clone().unwrap_or_default(),
+            client_certificate: restore_pem_lines(
+                document.client_certificate.as_deref().unwrap_or_default(),
+            ),
         };
         validate(&record)?;
         Ok(Prepared {

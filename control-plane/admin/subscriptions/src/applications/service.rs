@@ -10,6 +10,7 @@ use tidegate_control_admin_core::{
     resource::{ResourceRef, ResourceType as _},
     resource_calls::calls,
 };
+use tidegate_keystore::restore_pem_lines;
 use tidegate_model::access::Permission;
 use tidegate_proto::admin::v1::{
     Application, CreateApplicationRequest, DeleteApplicationRequest, DeleteApplicationResponse,
@@ -51,7 +52,7 @@ impl application_service_server::ApplicationService for ApplicationService {
             name: body.name,
             description: body.description,
             client_id: body.client_id,
-            client_certificate: body.client_certificate,
+            client_certificate: restore_pem_lines(&body.client_certificate),
         };
         validate(&record)?;
         let named = ResourceRef::parse(&environment, ApplicationType, &record.id)?;
@@ -181,7 +182,7 @@ fn affects_edges(
     let current = lookup::application(state, environment, &request.application);
     current.is_ok_and(|current| {
         current.value.client_id != request.client_id
-            || current.value.client_certificate != request.client_certificate
+            || current.value.client_certificate != restore_pem_lines(&request.client_certificate)
     })
 }
 
@@ -194,7 +195,7 @@ fn updated(
         name: request.name.clone(),
         description: request.description.clone(),
         client_id: request.client_id.clone(),
-        client_certificate: request.client_certificate.clone(),
+        client_certificate: restore_pem_lines(&request.client_certificate),
     };
     validate(&record)?;
     Ok(record)
