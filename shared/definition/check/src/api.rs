@@ -10,8 +10,10 @@ use tidegate_model::{
 };
 
 use crate::{
-    addresses, ai, expressions, kafka_clusters, limits::VIOLATIONS_MAX, messages, patterns,
-    plan_selection, property_reads, stores, unmatched, unresolved,
+    addresses, ai, expressions, kafka_clusters,
+    limits::VIOLATIONS_MAX,
+    messages, patterns, plan_selection, property_reads, stores, unmatched, unresolved,
+    unused::{self, UnusedParts},
 };
 
 /// Result of checking a definition.
@@ -35,9 +37,14 @@ pub fn check(document: &Value, others: &[ListenerClaim]) -> Checked {
     } = validate::check_api(document, others);
     let mut notices = Vec::new();
     if let Some(api) = &api {
-        let (policy_violations, policy_notices) = tidegate_policies::validate_api(api);
-        violations.extend(policy_violations);
+        let (mut policy_violations, policy_notices) = tidegate_policies::validate_api(api);
         notices = policy_notices;
+        notices.extend(UnusedParts::of_api(api).take_warnings(
+            Kind::Api,
+            document,
+            &mut policy_violations,
+        ));
+        violations.extend(policy_violations);
         notices.extend(tidegate_policies::expression_notices(document));
         expressions::check(api, &mut violations);
         ai::check(api, &mut notices);
@@ -52,6 +59,7 @@ pub fn check(document: &Value, others: &[ListenerClaim]) -> Checked {
     unresolved::suppress_unresolved(document, &mut violations);
     if let Some(api) = api.as_ref().filter(|_| violations.is_empty()) {
         notices.extend(ineffective_settings(Kind::Api.manifest_kind(), document));
+        unused::check_groups(api, &mut notices);
         addresses::check(api, &mut notices);
         property_reads::check(api, document, &mut notices);
     }

@@ -7,6 +7,7 @@ use tidegate_policies::secrets::{find_keys, find_secrets, redact_violations};
 use crate::{
     unmatched::check_methods,
     unresolved::{suppress_unresolved, unresolved},
+    unused::UnusedParts,
 };
 
 /// Checks the steps of an asset that was read from `document`.
@@ -22,6 +23,7 @@ pub fn check_asset(document: &Value, asset: &Asset) -> (Vec<Violation>, Vec<Noti
         Asset::Dictionary(_) => Kind::Dictionary,
         Asset::Organization(_) => Kind::Organization,
     };
+    notices.extend(UnusedParts::of_asset(asset).take_warnings(kind, document, &mut violations));
     redact_violations(kind, document, &mut violations);
     (violations, notices)
 }

@@ -41,6 +41,7 @@ mod unmatched;
 mod unresolved;
 #[cfg(test)]
 mod unsupported_tests;
+mod unused;
 
 pub use api::{Checked, check};
 pub use asset::{check_asset, undeployable_asset};

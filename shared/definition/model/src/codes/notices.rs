@@ -32,6 +32,8 @@ codes! {
             => "Check the converted definition, which `tidegate export` prints, and keep that in place of the old file.",
         Default = "default": "A value is not known, and the default is used in its place."
             => "Use one of the values that `tidegate explain` lists for the field.",
+        EmptyGroup = "empty-group": "An endpoint group has no endpoints, so requests that are routed to it fail."
+            => "Add an endpoint, or remove the group.",
         EncodedParameter = "encoded-parameter": "The condition of a protective step compares a query parameter with a text that clients can percent-encode."
             => "Decode the value with `T(java.net.URLDecoder).decode(value, 'UTF-8')`.",
         ExactButOpen = "exact-but-open": "An exact limit admits every request while its counter is unreachable."
@@ -40,6 +42,8 @@ codes! {
             => "Check that the behaviour suits the API, and keep the manifest that `tidegate export` prints in place of the file.",
         InvalidPattern = "invalid-pattern": "A path pattern has an invalid regular expression, or syntax that has another meaning in an Ant pattern. Or a Kafka rule uses `*` as a wildcard."
             => "Correct the pattern. Write `*` for one segment and `**` for several.",
+        InvalidUnused = "invalid-unused": "A closed plan, or a disabled flow, step or resource, has an invalid setting."
+            => "Correct the setting before you enable that part, or remove the part.",
         KeyInClear = "key-in-clear": "A provider's key is written in the definition."
             => "Read the key from a secret or an encrypted property.",
         LeftOut = "left-out": "A field or document has no counterpart in Tidegate, and is not stored."
@@ -231,8 +235,8 @@ codes! {
             => "Stop consumers without a group first, and reset their offsets. Commit offsets in the new logs for groups that must not follow `auto.offset.reset`. Deploy a new mapping or prefix to all edges at once.",
         UnconfirmedOwner = "unconfirmed-owner": "The group that owns an API has not confirmed its ownership."
             => "Ask a member of the group to run `tidegate member transfer`.",
-        UnknownAccess = "unknown-access": "A page's access list names a group or role that does not exist."
-            => "Create it, or correct the name.",
+        UnknownAccess = "unknown-access": "A page's access list or a plan's `excludedGroups` names a group or role that does not exist."
+            => "Create it, or correct the name. Replace an ID from Gravitee with the name.",
         UnknownMember = "unknown-member": "A member is a user or group that does not exist."
             => "Create the user or group, and apply again.",
         UnlistedMember = "unlisted-member": "A member exists that the document does not list."

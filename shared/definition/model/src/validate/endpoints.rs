@@ -31,7 +31,7 @@ pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationColle
     for (index, group) in api.endpoint_groups.iter().enumerate() {
         let path = format!("endpointGroups[{index}]");
         check_name(&group.name, &path, "endpoint group", &mut groups, collector);
-        check_group(group, &path, collector);
+        check_group(group, index > 0 && is_spare(api, group), &path, collector);
         for (i, endpoint) in group.endpoints.iter().enumerate() {
             let path = format!("{path}.endpoints[{i}]");
             check_name(&endpoint.name, &path, "endpoint", &mut endpoints, collector);
@@ -59,12 +59,23 @@ fn check_name<'a>(
     }
 }
 
-fn check_group(group: &EndpointGroup, path: &str, collector: &ViolationCollector) {
+/// Returns whether a group after the first gets requests only if a step routes them there.
+fn is_spare(api: &Api, group: &EndpointGroup) -> bool {
+    let mut shares = api.traffic_split.iter().flat_map(|split| &split.groups);
+    group.kind == HTTP_PROXY && shares.all(|share| share.name != group.name)
+}
+
+fn check_group(
+    group: &EndpointGroup,
+    may_be_empty: bool,
+    path: &str,
+    collector: &ViolationCollector,
+) {
     let discovery = group.discovery();
     if let Some(service) = discovery {
         check_discovery(group, service, path, collector);
     }
-    if group.endpoints.is_empty() && discovery.is_none() {
+    if group.endpoints.is_empty() && discovery.is_none() && !may_be_empty {
         let expected = "at least one endpoint, or an enabled discovery service";
         collector.report_text(format!("{path}.endpoints"), "", expected);
     }
