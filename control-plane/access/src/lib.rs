@@ -6,6 +6,7 @@
 
 mod collections;
 mod error;
+mod exclusion;
 mod grants;
 mod id_set;
 mod member_targets;
@@ -22,6 +23,7 @@ pub use self::{
         ENVIRONMENTS, GROUPS, MEMBERSHIPS, PASSWORDS, ROLES, USERS, decode, encode, role,
     },
     error::AccessError,
+    exclusion::unknown_name_effect,
     id_set::IdSet,
     membership::Membership,
     principal::{Principal, Visible},

@@ -158,6 +158,12 @@ impl<'a> Reader<'a> {
         let has_access = match self.principal {
             None => page.visibility == Visibility::Public && access.is_empty(),
             Some(_) if access.is_empty() => true,
+            Some(principal)
+                if access.exclude
+                    && principal.has_unknown_exclusion(&access.groups, &access.roles) =>
+            {
+                false
+            }
             Some(principal) => {
                 let in_group = access
                     .groups

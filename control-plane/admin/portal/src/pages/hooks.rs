@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use serde_json::{Value, json};
-use tidegate_control_access::{GROUPS, Target, decode, role};
+use tidegate_control_access::{GROUPS, Target, decode, role, unknown_name_effect};
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
     authorization::{Check, DocumentChange, KindRules, Watcher},
@@ -38,6 +38,7 @@ lenient_structs! {
         translations: &'a Value = "translations",
         groups: &'a [Value] = "access" / "groups",
         roles: &'a [Value] = "access" / "roles",
+        excludes: bool = "access" / "exclude",
     }
 }
 
@@ -97,7 +98,12 @@ impl PlainHooks for Pages {
     /// Groups and roles may come later, as after an import, but a misspelt exclusion excludes no one.
     fn notices(&self, state: &dyn StateReader, page: &Value) -> Result<Vec<Notice>, AdminError> {
         let mut notices = Vec::new();
-        let References { groups, roles, .. } = References::of(page);
+        let References {
+            groups,
+            roles,
+            excludes,
+            ..
+        } = References::of(page);
         for (field, names) in [("groups", groups), ("roles", roles)] {
             for name in names.iter().filter_map(Value::as_str) {
                 let exists = match field {
@@ -107,7 +113,7 @@ impl PlainHooks for Pages {
                         .or(role(state, Scope::Environment, name)?)
                         .is_some(),
                 };
-                let message = format!("{name:?} does not exist, and matches no user");
+                let message = unknown_name_effect(name, excludes);
                 notices.extend((!exists).then(|| {
                     Notice::new(
                         NoticeCode::UnknownAccess,

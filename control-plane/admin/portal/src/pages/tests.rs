@@ -244,3 +244,21 @@ fn a_user_of_another_portal_is_anonymous_without_a_role() {
     cluster.grant("eve", Target::in_environment(ENV), &["USER"]);
     assert_eq!(shown(&cluster, Some("eve")), "private");
 }
+
+#[test]
+fn the_exclusion_of_an_unknown_id_hides_a_page_from_all_but_its_editors() {
+    const ID: &str = "0b6f1c52-7a1e-4c0d-9f3a-5d2e8b7c4a10";
+    let mut cluster = Cluster::default();
+    cluster.grant("ada", Target::api(ENV, SHOP), &["OWNER"]);
+    for field in ["groups", "roles"] {
+        put(
+            &mut cluster,
+            field,
+            &json!({"access": {field: [ID], "exclude": true}}),
+        );
+    }
+    assert_eq!(shown(&cluster, Some("eve")), "");
+    assert_eq!(shown(&cluster, Some("ada")), "groups roles");
+    cluster.put(GROUPS, ID, &json!({}));
+    assert_eq!(shown(&cluster, Some("eve")), "groups");
+}

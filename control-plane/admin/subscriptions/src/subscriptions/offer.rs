@@ -74,8 +74,9 @@ pub fn is_offered(
         None => false,
         Some(principal) => {
             let is_member = |group: &String| principal.is(&Member::Group(group.to_lowercase()));
-            !excluded.iter().any(is_member)
-                || principal.may(target, Permission::Plan, Action::Update)?
+            let is_excluded =
+                excluded.iter().any(is_member) || principal.has_unknown_exclusion(excluded, &[]);
+            !is_excluded || principal.may(target, Permission::Plan, Action::Update)?
         }
     })
 }

@@ -1,0 +1,47 @@
+//! Plans that exclude groups which do not exist.
+
+use serde_json::json;
+use tidegate_control_access::Target;
+use tidegate_control_admin_core::DraftSummary;
+use tidegate_control_admin_subscriptions::subscriptions::is_offered;
+use tidegate_state::query;
+
+use super::{
+    cluster::{ADMIN, Cluster, ENV, api, manifest},
+    rules::codes,
+};
+
+#[test]
+fn an_unknown_group_is_reported_and_an_unknown_id_excludes_every_consumer() {
+    for (group, is_reported, is_open) in [
+        ("Rivals", false, true),
+        ("press", true, true),
+        ("0b6f1c52-7a1e-4c0d-9f3a-5d2e8b7c4a10", true, false),
+    ] {
+        let mut cluster = Cluster::new();
+        let mut shop = api("shop", "/shop");
+        shop["spec"]["plans"][0]["excludedGroups"] = json!([group]);
+        let documents = [
+            shop,
+            manifest("Group", "rivals", json!({})),
+            manifest("User", "visitor", json!({})),
+        ];
+        let found = codes(cluster.deploy(ADMIN, &documents));
+        assert_eq!(
+            found.iter().any(|code| code == "unknown-access"),
+            is_reported,
+            "{group}"
+        );
+        let stored = query::api_by_name(&cluster.state, ENV, "shop")
+            .unwrap()
+            .unwrap()
+            .value;
+        let summary = DraftSummary::of(&stored).unwrap();
+        let (visitor, target) = (cluster.principal("visitor"), Target::api(ENV, &stored.id));
+        assert_eq!(
+            is_offered(Some(&visitor), &target, &summary.plans[0]).unwrap(),
+            is_open,
+            "{group}"
+        );
+    }
+}
