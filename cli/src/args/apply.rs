@@ -60,6 +60,9 @@ pub(crate) struct DiffArgs {
     pub files: FilesArgs,
     #[command(flatten)]
     pub managed: ManagedArgs,
+    /// Compare files that are too large for one transaction
+    #[arg(long)]
+    pub batch: bool,
     /// Exit with code 4 if there are differences
     #[arg(long)]
     pub exit_code: bool,
@@ -93,6 +96,9 @@ pub(crate) struct ApplyArgs {
     /// Validate and show the result without storing anything
     #[arg(long)]
     pub dry_run: bool,
+    /// Validate all, store in several transactions, and prune last
+    #[arg(long)]
+    pub batch: bool,
     /// Accept a breaking change from a tidegate/v2 manifest
     #[arg(long)]
     pub allow_breaking: bool,

@@ -1,5 +1,7 @@
 //! `apply`.
 
+use std::time::Duration;
+
 use serde_json::{Value, json};
 use tidegate_model::NoticeCode;
 use tidegate_proto::admin::v1::{
@@ -8,7 +10,7 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
-    apply_files::{explain_older_node, remove_tests},
+    apply_files::{check_size, explain_older_node, remove_tests},
     deployments::{self, TargetKind},
     idempotency::idempotency_key,
     impact::{self, Shown},
@@ -23,11 +25,15 @@ use crate::{
     render::{self, findings, notices},
 };
 
+/// The default timeout of a request with `--batch`: the longest that a node allows.
+const BATCH_TIMEOUT: Duration = Duration::from_secs(600);
+
 pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failure> {
     let request = ApplyRequest {
         environment: global.environment.clone(),
         documents: sources::read_all(&args.files)?,
         dry_run: args.dry_run,
+        batch: args.batch,
         deploy: args.deploy,
         skip_rollout: args.no_waves,
         force: args.force,
@@ -197,8 +203,13 @@ pub(super) async fn prepare(
         output::note("note: the files have only tests, which `tidegate test` runs");
         return Ok(None);
     }
+    check_size(&request.documents, super::apis::MESSAGE_BYTES_MAX)?;
+    let mut global = global.clone();
+    if request.batch && !global.has_explicit_timeout {
+        global.timeout = BATCH_TIMEOUT;
+    }
     // Documents may be larger than the default message size, on the way there and back.
-    let apis = ApiServiceClient::new(connection::connect(global).await?)
+    let apis = ApiServiceClient::new(connection::connect(&global).await?)
         .max_encoding_message_size(super::apis::MESSAGE_BYTES_MAX)
         .max_decoding_message_size(super::apis::MESSAGE_BYTES_MAX);
     Ok(Some(apis))

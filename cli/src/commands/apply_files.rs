@@ -32,6 +32,20 @@ pub(super) fn remove_tests(files: &mut Vec<SourceDocument>) -> Result<(), Failur
     }
 }
 
+/// Fails if the files do not fit into one request.
+pub(super) fn check_size(files: &[SourceDocument], bytes_max: usize) -> Result<(), Failure> {
+    let bytes: usize = files
+        .iter()
+        .map(|file| file.name.len() + file.content.len())
+        .sum();
+    match bytes <= bytes_max {
+        true => Ok(()),
+        false => Err(Failure::failed(format!(
+            "the files have {bytes} bytes, and one command takes {bytes_max}: apply them in parts, each with its own --managed-by if you prune"
+        ))),
+    }
+}
+
 /// Nodes before 0.3.0 report a manifest of a later edition as an unsupported kind.
 pub(super) fn explain_older_node(failure: Failure) -> Failure {
     let edition = Edition::V2.api_version();

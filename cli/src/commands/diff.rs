@@ -33,6 +33,7 @@ pub(super) async fn run(global: &Global, args: DiffArgs) -> Result<(), Failure> 
         documents: sources::read_all(&args.files)?,
         dry_run: true,
         live: args.live,
+        batch: args.batch,
         managed_by: args.managed.managed_by.unwrap_or_default(),
         prune: args.managed.prune,
         adopt: args.managed.adopt,

@@ -39,6 +39,7 @@ pub(super) async fn run(global: &Global, args: EditArgs) -> Result<(), Failure> 
     export::warn(&added_old_defaults(&before, &after));
     let dry_run = args.dry_run;
     let args = ApplyArgs {
+        batch: false,
         no_waves: false,
         force: false,
         files: FilesArgs {

@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::SourceDocument;
 use crate::{args::FilesArgs, failure::Failure};
 
 /// Maximum number of files read from directories in one call.
-const FILES_MAX: usize = 9_000;
+const FILES_MAX: usize = 14_000;
 /// Maximum directory depth.
 const DEPTH_MAX: usize = 16;
 

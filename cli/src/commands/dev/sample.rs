@@ -36,6 +36,7 @@ pub(super) async fn deploy(global: Global, upstream: SocketAddr) -> Result<(), F
     let file = folder.path().join("echo.yaml");
     std::fs::write(&file, definition(upstream))?;
     let args = ApplyArgs {
+        batch: false,
         no_waves: false,
         force: false,
         files: FilesArgs {

@@ -16,11 +16,12 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_subscriptions::subscriptions::propagate_remaining;
 use tidegate_control_auth::{AuthError, Requirement, Role, keys::PropertyKeys};
 use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_model::Kind;
 use tidegate_proto::admin::v1::{
-    ApplyRequest, ApplyResponse, ExportApiRequest, ExportApiResponse, Impact, PromoteApiRequest,
-    apply_result::Outcome,
+    ApplyRequest, ApplyResponse, ApplyResult, ExportApiRequest, ExportApiResponse, Impact,
+    PromoteApiRequest, apply_result::Outcome,
 };
-use tidegate_state::{ApplicationId, EnvironmentId, StateReader};
+use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -105,33 +106,61 @@ impl FileService {
         parsed: ParsedApply,
     ) -> Result<ApplyResponse, Status> {
         let (dry_run, steps) = self.store.compute(call, || Ok(parsed.split())).await?;
-        let preview = self.execute(call, dry_run).await?;
+        let mut preview = self.execute(call, dry_run).await?;
         if steps.is_empty() {
+            // They are larger than the request, and may not fit into a response.
+            for result in &mut preview.results {
+                result.diff.clear();
+            }
             return Ok(preview);
         }
+        let pruned = deleted_apis(&preview);
         let mut impacts = accepted_impacts(preview)?;
         impacts.retain(|_, impact| *impact != Impact::default());
-        let (total, mut results) = (steps.len(), Vec::new());
+        let (total, mut results) = (steps.len(), Vec::<ApplyResult>::new());
         for (done, step) in (0..).zip(steps) {
-            let (parsed, prunes) = match step {
-                Step::Store(parsed) => (parsed, false),
-                Step::Prune(parsed) => (parsed, true),
-            };
-            let response = self.execute(&call.follow_up("batch", done), parsed).await;
-            let mut response = response.map_err(|error| interrupted(&error.into(), done, total))?;
-            if prunes {
-                // A result without a source is that of an undescribed resource, which both pruning steps may report.
-                response.results.retain(|one| {
-                    one.outcome() == Outcome::Deleted
-                        || (one.source.is_empty() && !results.contains(one))
-                });
-            }
-            results.append(&mut response.results);
+            let call = call.follow_up("batch", done);
+            let more = Box::pin(self.execute_step(&call, step, &pruned)).await;
+            results.extend(more.map_err(|error| interrupted(&error.into(), done, total))?);
         }
         for result in &mut results {
             result.impact = impacts.remove(&Cause::new(&result.kind, &result.id));
         }
         Ok(ApplyResponse { results })
+    }
+
+    /// Runs one step of a request that deletes the `pruned` APIs. Returns the results that no other step has.
+    async fn execute_step(
+        &self,
+        call: &WriteCall,
+        step: Step,
+        pruned: &[ApiId],
+    ) -> Result<Vec<ApplyResult>, AdminError> {
+        match step {
+            Step::Store(parsed) => Ok(self
+                .execute(call, parsed.replacing(pruned.to_vec()))
+                .await?
+                .results),
+            Step::PruneApis(parsed) => {
+                let mut deleted = Vec::new();
+                for round in 0.. {
+                    let call = call.follow_up("prune", round);
+                    let mut results = self.execute(&call, parsed.clone()).await?.results;
+                    results.retain(is_deleted);
+                    if results.is_empty() {
+                        break;
+                    }
+                    deleted.append(&mut results);
+                }
+                Ok(deleted)
+            }
+            Step::Prune(parsed) => {
+                let mut results = self.execute(call, parsed).await?.results;
+                // A result without a source is that of an undescribed resource.
+                results.retain(|one| is_deleted(one) || one.source.is_empty());
+                Ok(results)
+            }
+        }
     }
 
     /// Does what follows the commit of an apply request, and returns its results.
@@ -184,6 +213,16 @@ impl FileService {
         }
         Ok(response)
     }
+}
+
+fn is_deleted(result: &ApplyResult) -> bool {
+    result.outcome() == Outcome::Deleted
+}
+
+fn deleted_apis(preview: &ApplyResponse) -> Vec<ApiId> {
+    let results = preview.results.iter();
+    let apis = results.filter(|one| is_deleted(one) && one.kind == Kind::Api.manifest_kind());
+    apis.map(|one| ApiId::unchecked(&one.id)).collect()
 }
 
 /// Returns the impacts in a dry run, unless one of them needs the caller's consent.

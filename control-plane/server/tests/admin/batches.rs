@@ -161,3 +161,40 @@ async fn a_breaking_change_in_the_last_batch_stores_nothing() {
     );
     admin.apis.get_api(api("echo")).await.unwrap_err();
 }
+
+#[tokio::test]
+async fn batches_prune_last_except_the_apis_whose_place_they_take() {
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::start(directory.path()).unwrap();
+    let mut admin = node.admin().await.unwrap();
+    let page = |api: &str| {
+        manifest(
+            "Page",
+            "guide",
+            &json!({"api": api, "type": "markdown", "content": "Hello"}),
+        )
+    };
+    let named = |name: &str, path: &str| definition(name, name, path);
+    let mut old = vec![named("gone", "/gone"), named("host", "/host"), page("host")];
+    old.extend((0..10).map(|n| named(&format!("part-{n}"), &format!("/shop/{n}"))));
+    admin.apis.apply(slow(pruning(&old))).await.unwrap();
+
+    let mut documents = vec![named("shop", "/shop"), page("shop")];
+    documents.extend(applications(100));
+    let request = ApplyRequest {
+        batch: true,
+        ..pruning(&documents)
+    };
+    let results = admin
+        .apis
+        .apply(slow(request))
+        .await
+        .unwrap()
+        .into_inner()
+        .results;
+    // The results are in the order of the transactions.
+    let position = |name: &str| results.iter().position(|one| one.name == name).unwrap();
+    let order = ["shop", "part-9", "app-99", "host", "gone"].map(position);
+    assert!(order.is_sorted(), "{order:?}");
+    admin.apis.get_api(api("gone")).await.unwrap_err();
+}

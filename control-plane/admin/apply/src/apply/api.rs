@@ -15,7 +15,7 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{ApplyMode, ApplyResult, apply_result::Outcome};
 use tidegate_state::{ApiId, ApiRecord, Op, Resource, ResourceKind, RolloutSubject, op::Deploy};
 
-use super::{batch::Batch, members::Import};
+use super::{batch::Batch, exclusions::unknown_groups, members::Import, request::Extent};
 
 /// The desired state of an API, with its stored version.
 struct DesiredApi {
@@ -67,13 +67,12 @@ impl<'a> Batch<'a> {
             return Ok(());
         };
         let (document, started) = (desired.document.clone(), desired.started);
-        match apis::check(
-            self.groups(),
-            self.principal,
-            document,
-            started,
-            &self.claims,
-        )? {
+        let claims = match self.parsed.extent {
+            Extent::Unlimited => self.claims.competing_with(&document),
+            // One transaction also has a limit on all its claims together.
+            Extent::Atomic | Extent::PrunedApis => self.claims.all(),
+        };
+        match apis::check(self.groups(), self.principal, document, started, &claims)? {
             Ok(checked) => self.add_draft(index, source, &desired, &checked),
             Err(violations) => {
                 self.violations.extend(violations);
@@ -128,6 +127,7 @@ impl<'a> Batch<'a> {
         };
         let mut notices = [api.notices.as_slice(), &warnings, &members.notices].concat();
         notices.extend(self.take_contents(index, &mut document, before.as_ref())?);
+        notices.extend(unknown_groups(self.state, &document)?);
         let started = self.is_started(api, stored.as_ref());
         let same_state = stored
             .as_ref()
@@ -172,7 +172,7 @@ impl<'a> Batch<'a> {
         let stored = desired.stored.as_ref();
         let unchanged = desired.before.as_ref() == Some(&checked.document);
         let id = &checked.record.id;
-        self.claims.extend(checked.claims.iter().cloned());
+        self.claims.add(&checked.claims);
         let plan_ids = checked.record.plan_ids.iter();
         self.plans
             .extend(plan_ids.map(|plan| (plan.clone(), id.clone())));

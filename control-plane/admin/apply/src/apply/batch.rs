@@ -10,12 +10,12 @@ use tidegate_control_admin_core::{
 use tidegate_model::{
     Violation,
     document::{SourceDocument, unsupported},
-    validate::ListenerClaim,
 };
 use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
 use tidegate_state::{ApiId, PlanId, StateReader, query};
 
 use super::{
+    claims::Claims,
     contents::{Contents, Rejected},
     request::{Extent, ParsedApply},
     resources::Pending,
@@ -71,6 +71,7 @@ fn attempt(
     batch.add_global(state)?;
     batch.add_users(state)?;
     batch.prune_apis()?;
+    batch.prune_replaced_apis()?;
     let pruned = dry_run::after(state, &batch.write)?;
     // The request may have created it.
     if batch.violations.is_empty() {
@@ -127,7 +128,7 @@ pub(super) struct Batch<'a> {
     pub(super) results: Vec<(usize, ApplyResult)>,
     pub(super) violations: Vec<Violation>,
     /// Claims of the preceding documents.
-    pub(super) claims: Vec<ListenerClaim>,
+    pub(super) claims: Claims,
     pub(super) groups: Vec<NewGroup>,
     /// Kind and ID of the non-API resources that the request's documents describe.
     pub(super) described: BTreeSet<(&'static str, String)>,
@@ -159,7 +160,7 @@ impl<'a> Batch<'a> {
             write: PreparedWrite::default(),
             results: Vec::new(),
             violations: Vec::new(),
-            claims: Vec::new(),
+            claims: Claims::default(),
             groups: Vec::new(),
             described: BTreeSet::new(),
             pending: Vec::new(),
@@ -189,7 +190,9 @@ impl<'a> Batch<'a> {
             false => self.bytes + response.len(),
         };
         if bytes > BYTES_MAX && self.parsed.extent == Extent::Atomic {
-            let expected = format!("at most {BYTES_MAX} bytes in one request, not {bytes}");
+            let expected = format!(
+                "at most {BYTES_MAX} bytes in one request, not {bytes}; `--batch` takes more, in several transactions"
+            );
             return Err(AdminError::field("documents", &expected));
         }
         Ok(PreparedWrite {

@@ -27,7 +27,7 @@ use tidegate_state::{
     query,
 };
 
-use super::batch::Batch;
+use super::{batch::Batch, request::Extent};
 
 /// Page size when reading entries.
 const PAGE: usize = 100;
@@ -35,6 +35,8 @@ const PAGE: usize = 100;
 const MANAGER_CHARS_MAX: usize = 128;
 /// Maximum number of APIs named in an error.
 const NAMES_MAX: usize = 10;
+/// Maximum number of APIs that one step of a large request deletes.
+const STEP_APIS_MAX: usize = 500;
 /// Sorts after the results of all documents.
 pub(super) const LAST: usize = usize::MAX;
 
@@ -78,10 +80,19 @@ impl Batch<'_> {
                 }
             },
         )?;
-        let pruned = self.deletable(pruned)?;
-        if pruned.is_empty() {
-            return Ok(());
+        let mut pruned = self.deletable(pruned)?;
+        if parsed.extent == Extent::PrunedApis {
+            pruned.truncate(STEP_APIS_MAX);
         }
+        self.delete_apis(pruned)
+    }
+
+    pub(super) fn delete_apis(
+        &mut self,
+        pruned: Vec<Resource<ApiRecord>>,
+    ) -> Result<(), AdminError> {
+        let parsed = self.parsed;
+        let environment = &parsed.environment;
         self.reject_subscribed(&pruned)?;
         for api in pruned {
             let ApiRecord { id, name, .. } = &api.value;
@@ -289,7 +300,7 @@ impl Batch<'_> {
 
 /// Returns a filter for the stored documents of a manager. Only those that contain the name are
 /// parsed.
-fn manager_filter(manager: &str) -> impl Fn(&[u8]) -> bool {
+pub(super) fn manager_filter(manager: &str) -> impl Fn(&[u8]) -> bool {
     let quoted = Value::from(manager).to_string();
     move |document| {
         memmem::find(document, quoted.as_bytes()).is_some()

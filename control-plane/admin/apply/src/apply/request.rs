@@ -14,7 +14,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest};
 use tidegate_sealing::SealingKey;
-use tidegate_state::EnvironmentId;
+use tidegate_state::{ApiId, EnvironmentId};
 
 use super::{import, lines::DocumentLines, prune, resources::has_own_step};
 use crate::domains::RestrictedDomains;
@@ -22,7 +22,7 @@ use crate::domains::RestrictedDomains;
 /// Maximum number of files per request.
 const FILES_MAX: usize = DOCUMENTS_MAX + DECLARED_MAX;
 /// Maximum number of documents per request, across all files.
-const DOCUMENTS_MAX: usize = 5000;
+const DOCUMENTS_MAX: usize = 10_000;
 /// Maximum number of those that are applied in one transaction.
 const ATOMIC_DOCUMENTS_MAX: usize = 500;
 /// Maximum number of users, member lists and media files besides those.
@@ -35,7 +35,7 @@ pub(super) enum Extent {
     Atomic,
     /// Everything, without those limits: for a dry run, or when the documents are stored already.
     Unlimited,
-    /// Only the deletion of APIs.
+    /// Only the deletion of APIs, of which one transaction takes a limited number.
     PrunedApis,
 }
 
@@ -93,6 +93,8 @@ pub struct ParsedApply {
     pub(super) copied_from: String,
     /// Resources that may be deleted if no document describes them.
     pub(super) prunable: Option<Vec<String>>,
+    /// APIs that a later step prunes. They are deleted now if a document takes their name or path.
+    pub(super) replaceable: Vec<ApiId>,
     /// Seed for generated IDs.
     pub(super) seed: String,
     /// Key that seals properties.
@@ -135,7 +137,10 @@ pub fn parse(
         environment,
         documents,
         lines: Arc::new(lines),
-        extent: Extent::Atomic,
+        extent: match request.batch {
+            true => Extent::Unlimited,
+            false => Extent::Atomic,
+        },
         deploy: request.deploy,
         strategy: StrategyChoice::default_unless(request.skip_rollout),
         is_forced: request.force,
@@ -151,6 +156,7 @@ pub fn parse(
         managed_by: request.managed_by.clone(),
         copied_from: request.copied_from.clone(),
         prunable,
+        replaceable: Vec::new(),
         seed,
         key: Arc::new(key),
         promoted_from: None,
@@ -238,9 +244,10 @@ impl ParsedApply {
         }
     }
 
-    /// Returns whether it is small enough to be applied in one transaction.
+    /// Returns whether it is applied in one transaction.
     pub(crate) fn is_atomic(&self) -> bool {
-        self.documents.len() - declared_count(&self.documents) <= ATOMIC_DOCUMENTS_MAX
+        self.extent == Extent::Atomic
+            && self.documents.len() - declared_count(&self.documents) <= ATOMIC_DOCUMENTS_MAX
     }
 
     /// Restricts API listeners to the configured domains.

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::Value;
 use tidegate_control_admin_core::{registry::Registry, resource::ResourceType as _};
 use tidegate_model::{
     access::{MEMBERS, USER_MANIFEST},
     document::{Manifest, SourceDocument},
 };
 use tidegate_proto::admin::v1::ApplyMode;
+use tidegate_state::ApiId;
 
 use super::{
     nesting::{Nested, parents_first},
@@ -16,12 +18,20 @@ use super::{
 
 /// Documents per transaction. It leaves operations for the pages, members and notifications of each.
 const BATCH_DOCUMENTS: usize = 100;
+/// Bytes of documents per transaction, which has each as a draft, a deployment and an audit record.
+const BATCH_BYTES: usize = tidegate_state::TXN_BYTES_MAX / 8;
+/// Entries of [`STORED_LISTS`] per transaction.
+const BATCH_ENTRIES: usize = 500;
+/// The lists in a document whose entries need operations of their own.
+const STORED_LISTS: [&str; 4] = ["pages", "apiMedia", "members", "groups"];
 
-/// One transaction of a large request.
+/// One part of a large request.
 pub(crate) enum Step {
     /// Stores some of the documents.
     Store(ParsedApply),
-    /// Deletes what no document describes. Its other results repeat those of other steps.
+    /// Deletes some of the APIs that no document describes. It is repeated until it deletes none.
+    PruneApis(ParsedApply),
+    /// Deletes the other resources that no document describes. Its other results repeat those of other steps.
     Prune(ParsedApply),
 }
 
@@ -39,6 +49,14 @@ enum Stage {
 }
 
 impl ParsedApply {
+    /// Lets the documents of a step take the names and paths of the APIs that the whole request prunes.
+    pub(crate) fn replacing(self, replaceable: Vec<ApiId>) -> Self {
+        Self {
+            replaceable,
+            ..self
+        }
+    }
+
     /// Returns the dry run of the whole request, and the steps that apply it unless it is a dry run itself. No document
     /// refers to one of a later step.
     pub(crate) fn split(mut self) -> (Self, Vec<Step>) {
@@ -54,30 +72,29 @@ impl ParsedApply {
         let whole = self.clone();
         self.consent.keeps_unchanged = true;
         let prune = |extent| {
-            let step = || {
-                Step::Prune(Self {
-                    extent,
-                    deploy: false,
-                    mode: ApplyMode::default(),
-                    if_match: String::new(),
-                    ..whole.clone()
-                })
+            let step = || Self {
+                extent,
+                deploy: false,
+                mode: ApplyMode::default(),
+                if_match: String::new(),
+                ..whole.clone()
             };
             whole.prunable.is_some().then(step)
         };
-        // Documents may reuse the names and paths of pruned APIs, and may stop using other pruned resources.
-        let mut steps = Vec::from_iter(prune(Extent::PrunedApis));
+        let mut steps = Vec::new();
         let documents = ordered(self.registry, std::mem::take(&mut self.documents));
-        for (number, batch) in documents.chunks(BATCH_DOCUMENTS).enumerate() {
+        for (number, batch) in batches(documents).into_iter().enumerate() {
             steps.push(Step::Store(Self {
                 extent: Extent::Atomic,
-                documents: batch.to_vec(),
+                documents: batch,
                 prunable: None,
                 seed: format!("{}/batch-{number}", self.seed),
                 ..self.clone()
             }));
         }
-        steps.extend(prune(Extent::Unlimited));
+        // Pruned APIs may use other pruned resources.
+        steps.extend(prune(Extent::PrunedApis).map(Step::PruneApis));
+        steps.extend(prune(Extent::Unlimited).map(Step::Prune));
         (
             Self {
                 dry_run: true,
@@ -86,6 +103,49 @@ impl ParsedApply {
             },
             steps,
         )
+    }
+}
+
+/// Divides documents in their order. One that exceeds a limit by itself gets its own batch.
+fn batches(documents: Vec<(String, SourceDocument)>) -> Vec<Vec<(String, SourceDocument)>> {
+    let mut batches: Vec<Vec<_>> = Vec::new();
+    let (mut bytes, mut entries) = (0, 0);
+    for document in documents {
+        let (own_bytes, own_entries) = size(&document.1);
+        bytes += own_bytes;
+        entries += own_entries;
+        let fits = bytes <= BATCH_BYTES && entries <= BATCH_ENTRIES;
+        match batches.last_mut() {
+            Some(batch) if fits && batch.len() < BATCH_DOCUMENTS => batch.push(document),
+            _ => {
+                (bytes, entries) = (own_bytes, own_entries);
+                batches.push(vec![document]);
+            }
+        }
+    }
+    batches
+}
+
+/// Returns the bytes of a document, and its entries in [`STORED_LISTS`]. Kinds that are always small count as empty.
+fn size(document: &SourceDocument) -> (usize, usize) {
+    let measure = |content: &Value| {
+        let lists = STORED_LISTS
+            .iter()
+            .filter_map(|name| content.get(*name)?.as_array());
+        (
+            content.to_string().len(),
+            lists.map(Vec::len).sum::<usize>(),
+        )
+    };
+    match document {
+        SourceDocument::Api(api) => measure(&api.canonical),
+        SourceDocument::Asset(asset) => measure(&asset.canonical),
+        SourceDocument::Manifest(manifest) => measure(&manifest.spec().unwrap_or_default()),
+        SourceDocument::Application(_)
+        | SourceDocument::Resource(_)
+        | SourceDocument::Subscription(_)
+        | SourceDocument::LeftOut { .. }
+        | SourceDocument::Unsupported { .. } => (0, 0),
     }
 }
 
@@ -139,5 +199,38 @@ fn manifest_stage(registry: Registry, manifest: &Manifest) -> Stage {
         None if manifest.kind == USER_MANIFEST.manifest_kind() => Stage::Users,
         None if manifest.kind == MEMBERS.manifest_kind() => Stage::Members,
         None => Stage::Media,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_model::document::parse_source;
+
+    use super::*;
+
+    #[test]
+    fn a_batch_is_limited_by_documents_bytes_and_entries() {
+        for (spec, count, expected) in [
+            (json!({}), 101, [100, 1]),
+            (
+                json!({"description": "x".repeat(BATCH_BYTES / 3)}),
+                4,
+                [2, 2],
+            ),
+            (json!({"pages": vec![json!({"name": "p"}); 200]}), 3, [2, 1]),
+            (
+                json!({"members": vec![json!({"sourceId": "m"}); 501]}),
+                2,
+                [1, 1],
+            ),
+        ] {
+            let api = json!({"apiVersion": "tidegate/v1", "kind": "Api", "metadata": {"name": "a"}, "spec": spec});
+            let document = parse_source("a", api.to_string().as_bytes())
+                .unwrap()
+                .remove(0);
+            let found = batches(vec![(String::new(), document); count]);
+            assert_eq!(Vec::from_iter(found.iter().map(Vec::len)), expected);
+        }
     }
 }
