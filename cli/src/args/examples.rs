@@ -24,6 +24,17 @@ pub(super) const TEST: &str = "Examples:
 With --url, the API key or token of a plan such as Partners is read from the
 variable TIDEGATE_TEST_CREDENTIAL_PARTNERS.";
 
+pub(super) const MIGRATE: &str = "Examples:
+  tidegate migrate --from https://gravitee.example.com --dry-run
+  tidegate migrate --from https://gravitee.example.com --from-token-file token
+  tidegate migrate --from https://gravitee.example.com --overwrite api/Orders
+
+Without flags, the credentials are read from GRAVITEE_TOKEN, or GRAVITEE_USER
+and GRAVITEE_PASSWORD, and the secret from GRAVITEE_ENCRYPTION_SECRET.
+
+Another run also stops and removes here what was stopped or deleted in Gravitee.
+The exit code is 1 if an object needs work. -o wide lists every finding.";
+
 pub(super) const DIFF: &str = "Examples:
   tidegate diff -f orders.yaml
   tidegate diff -f orders.yaml --live        # compares with what edges run
@@ -69,7 +80,7 @@ pub(super) const RESTORE: &str = "Example:
   tidegate cluster restore full.backup --data-dir /var/lib/tidegate \\
     --cluster-key cluster.key --root-key root.key";
 
-pub(super) const SUBSCRIBE: &str = "Examples:\n  tidegate subscription create --api Orders --plan Gold --app shop\n  tidegate subscription create --api Orders --plan Gold --app shop --api-key my-own-key-123\n  tidegate subscription create --api Orders --plan Push --app shop --callback-url URL\n  tidegate subscription create -f subscriptions.json\n\nThe file contains JSON objects with the fields api, plan and app, and optionally apiKey,\nstartingAt, endingAt and metadata.";
+pub(super) const SUBSCRIBE: &str = "Examples:\n  tidegate subscription create --api Orders --plan Gold --app shop\n  tidegate subscription create --api Orders --plan Gold --app shop --api-key my-own-key-123\n  tidegate subscription create --api Orders --plan Push --app shop --callback-url URL\n  tidegate subscription create -f subscriptions.json\n\nThe file contains JSON objects with the fields api, plan and app, and optionally apiKey,\nstartingAt, endingAt, metadata and consumerConfiguration.";
 
 pub(super) const TOKEN: &str = "Examples:
   tidegate token create ada --role admin --write ada.token

@@ -14,12 +14,15 @@ use crate::timestamp;
 /// The largest file, in bytes: about a million subscriptions.
 pub(super) const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
+/// The field with the configuration of a webhook.
+const WEBHOOK: &str = "consumerConfiguration";
+
 const OPTIONS: SourceOptions = SourceOptions {
     bytes_max: FILE_BYTES_MAX,
     documents_max: usize::MAX,
-    // Every field is a string, and a key such as 00123456 must keep its digits.
-    is_string: |_| true,
-    ..SourceOptions::DEFINITION
+    // Every other field is a string, and a key such as 00123456 must keep its digits.
+    is_string: |path| !path.contains(WEBHOOK),
+    ..SourceOptions::MANIFEST
 };
 
 const FIELDS: &[&str] = &[
@@ -30,6 +33,7 @@ const FIELDS: &[&str] = &[
     "startingAt",
     "endingAt",
     "metadata",
+    WEBHOOK,
 ];
 
 /// Parses JSON or YAML: a sequence of objects, as `jq` writes it, or lists of them.
@@ -78,6 +82,11 @@ fn request(entry: &Value) -> Result<CreateSubscriptionRequest, Violation> {
             Value::Null => HashMap::new(),
             Value::Object(fields) => metadata(fields)?,
             _ => return Err(Violation::new("metadata", "", "an object")),
+        },
+        consumer_configuration: match fields.get(WEBHOOK) {
+            None | Some(Value::Null) => String::new(),
+            Some(webhook @ Value::Object(_)) => webhook.to_string(),
+            Some(_) => return Err(Violation::new(WEBHOOK, "", "an object")),
         },
         accept: true,
         ..CreateSubscriptionRequest::default()
@@ -143,6 +152,17 @@ mod tests {
             );
         }
         assert!(parse("x", b"").unwrap().is_empty());
+    }
+
+    #[test]
+    fn a_webhook_keeps_its_numbers() {
+        let content =
+            b"- {api: a, plan: p, app: x, consumerConfiguration: {limit: 3, channel: 007}}";
+        let entries = parse("x", content).unwrap();
+        assert_eq!(
+            entries[0].consumer_configuration,
+            r#"{"limit":3,"channel":"007"}"#
+        );
     }
 
     #[test]

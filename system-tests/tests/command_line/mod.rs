@@ -6,5 +6,6 @@ mod impact;
 mod messages;
 mod progress;
 mod sandbox;
+mod subscription_file;
 mod testing;
 mod transfer;
