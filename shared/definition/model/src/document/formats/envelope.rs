@@ -47,7 +47,38 @@ pub(super) fn read(mut envelope: JsonObject) -> Result<SourceDocument, Vec<Viola
         api.insert(OTHERS.to_owned(), Value::Object(envelope));
     }
     collector.finish(())?;
+    use_gateway_names(&mut api);
     finish(api, DocumentFormat::Envelope, Extras::default())
+}
+
+/// Renames the fields that Gravitee's management API and its gateway name differently.
+fn use_gateway_names(api: &mut JsonObject) {
+    let by_error = api
+        .get_mut("responseTemplates")
+        .into_iter()
+        .flat_map(values_mut);
+    for template in by_error.flat_map(values_mut) {
+        rename(template, "statusCode", "status");
+    }
+    if let Some(analytics) = api.get_mut("analytics") {
+        rename(analytics, "sampling", "messageSampling");
+    }
+}
+
+fn values_mut(object: &mut Value) -> impl Iterator<Item = &mut Value> {
+    object
+        .as_object_mut()
+        .into_iter()
+        .flat_map(JsonObject::values_mut)
+}
+
+fn rename(object: &mut Value, from: &str, to: &str) {
+    if let Value::Object(fields) = object
+        && !fields.contains_key(to)
+        && let Some(value) = fields.shift_remove(from)
+    {
+        fields.insert(to.to_owned(), value);
+    }
 }
 
 fn is_empty(value: &Value) -> bool {
