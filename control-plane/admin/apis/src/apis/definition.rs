@@ -32,7 +32,7 @@ const PRESERVED_FIELDS: &[&str] = &[
 ///
 /// Those are closed if they are among the `served` ones, and otherwise return to staging. The other live plans are reset.
 /// Management fields and staging plans are kept.
-pub(super) fn restored(
+pub fn restored(
     draft: &Value,
     deployed: &Value,
     served: &BTreeSet<PlanId>,

@@ -28,7 +28,7 @@ mod service;
 pub(crate) use self::rights::change_api;
 pub use self::{
     closed_plans::removed,
-    definition::updated,
+    definition::{restored, updated},
     deploy::{deployment, groups, state_change, undeployable},
     draft::{CheckedDraft, check, put},
     ids::assign_ids,

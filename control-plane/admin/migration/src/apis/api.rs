@@ -1,0 +1,209 @@
+//! Stores an API with its pages, and deploys the version that Gravitee runs.
+
+use serde_json::{Value, json};
+use tidegate_control_admin_core::{
+    AdminError,
+    definition::{PlanStage, plan_id, plans_of, set_fields, text},
+    lookup,
+};
+use tidegate_control_admin_portal::pages::all_of;
+use tidegate_migration_item::{ApiBody, Body, CONTENT_FIELDS, Deployed, Exposure, Item};
+use tidegate_model::{ErrorCode, Kind, NoticeCode, deployed_part::deployed_part};
+use tidegate_sealing::{PropertyRef, SealingKey};
+use tidegate_state::{ApiId, PlanId, ResourceKind, op::DeleteApi, query};
+
+use super::{assets, documents, pages, restrict, stored};
+use crate::importer::{Context, Importer};
+
+/// Its memo is the `Exposure` of the last run.
+pub(crate) struct Apis;
+
+impl Importer for Apis {
+    fn local_id(&self, item: &Item) -> String {
+        item.key.id.clone()
+    }
+
+    fn observe(&self, cx: &mut Context<'_>, id: &str) -> Result<Option<Value>, AdminError> {
+        let Some(api) = query::api(&cx.after, cx.environment, &ApiId::unchecked(id))? else {
+            return Ok(None);
+        };
+        cx.write
+            .require_revision(ResourceKind::Api, cx.environment, id, api.revision);
+        let (record, key) = (api.value, cx.files.keys.key(cx.environment)?);
+        let draft = opened(lookup::document(&record)?, id, &key);
+        let deployed = stored::deployed_document(cx, id, record.deployed_number)?
+            .map(|document| opened(deployed_part(&document), id, &key));
+        let pages = all_of(&cx.after, cx.environment, &record.id)?;
+        Ok(Some(
+            json!({"draft": draft, "deployed": deployed, "started": record.started, "pages": pages}),
+        ))
+    }
+
+    fn steps(&self) -> u32 {
+        2
+    }
+
+    fn put(&self, cx: &mut Context<'_>, item: &Item, step: u32) -> Result<(), AdminError> {
+        let (id, body) = (item.key.id.as_str(), body_of(item)?);
+        if step == 0 {
+            cx.memo = json!(body.exposure);
+            store(cx, id, first_version(body), body)?;
+            return pages::delete_unlisted(cx, id);
+        }
+        if !body.deployed.is_deployable() {
+            return stored::stop(cx, id);
+        }
+        assets::require_deployed(cx, &item.needs)?;
+        let mut document = lookup::document(&stored::get(cx, id)?)?;
+        set_state(&mut document, body.exposure.is_started);
+        documents::deploy(cx, Kind::Api, &document)?;
+        if matches!(body.deployed, Deployed::Earlier(_)) {
+            let result = store(cx, id, body.draft.0.clone(), body);
+            documents::report_draft(cx, result)?;
+        }
+        Ok(())
+    }
+
+    fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError> {
+        let now = &body_of(item)?.exposure;
+        let before: Exposure = serde_json::from_value(cx.memo.clone()).map_err(|error| {
+            AdminError::Internal(format!("the migration record of API {id}: {error}"))
+        })?;
+        restrict::narrow(cx, id, &before, now)?;
+        cx.memo = json!(now);
+        Ok(())
+    }
+
+    fn close(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        restrict::close(cx, id)
+    }
+
+    fn remove(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        let op = DeleteApi {
+            environment: cx.environment.clone(),
+            id: ApiId::unchecked(id),
+        };
+        stored::write(cx, op.into())
+    }
+}
+
+fn body_of(item: &Item) -> Result<&ApiBody, AdminError> {
+    match &item.body {
+        Body::Api(body) => Ok(body),
+        _ => Err(documents::wrong_body()),
+    }
+}
+
+/// Returns the version to deploy, with the pages, or else the draft.
+fn first_version(body: &ApiBody) -> Value {
+    let Deployed::Earlier(earlier) = &body.deployed else {
+        return body.draft.0.clone();
+    };
+    let mut document = earlier.0.clone();
+    if let Value::Object(fields) = &mut document {
+        fields.extend(
+            CONTENT_FIELDS
+                .into_iter()
+                .filter_map(|field| Some((field.to_owned(), body.draft.0.get(field)?.clone()))),
+        );
+    }
+    document
+}
+
+/// Stores a version as the draft. It neither starts nor stops an existing API.
+fn store(
+    cx: &mut Context<'_>,
+    id: &str,
+    mut document: Value,
+    body: &ApiBody,
+) -> Result<(), AdminError> {
+    require_free_plan_ids(cx, id, &document)?;
+    match stored::find(cx, id)? {
+        Some(record) => keep_removed_plans(&mut document, &lookup::document(&record)?, body),
+        None => set_state(&mut document, false),
+    }
+    set_fields(&mut document, &json!({"id": id}));
+    for notice in documents::store(cx, Kind::Api, &document)?.notices {
+        // The command has reported what does not depend on this cluster.
+        if matches!(
+            NoticeCode::parse(&notice.code),
+            Some(
+                NoticeCode::HostRestricted
+                    | NoticeCode::NoTerms
+                    | NoticeCode::PageFileMissing
+                    | NoticeCode::PageLeftOut
+                    | NoticeCode::PlanStaysClosed
+            )
+        ) {
+            cx.differs(&notice.code, &notice.path, notice.message);
+        }
+    }
+    Ok(())
+}
+
+/// `apply` would give such a plan another ID, and its subscriptions would not find it.
+fn require_free_plan_ids(cx: &Context<'_>, id: &str, document: &Value) -> Result<(), AdminError> {
+    for plan in plans_of(document)
+        .iter()
+        .filter_map(|plan| PlanId::parse(plan_id(plan)?).ok())
+    {
+        if let Some(holder) = query::api_of_plan(&cx.after, cx.environment, &plan)?
+            && holder.value.id.as_str() != id
+        {
+            let message = format!(
+                "the API {:?} has the plan ID {plan}: delete that copy, and run again",
+                holder.value.name
+            );
+            return Err(AdminError::Exists {
+                code: ErrorCode::PlanIdTaken,
+                message,
+            });
+        }
+    }
+    Ok(())
+}
+
+/// Keeps the plans that only the stored draft has, without serving them. One with subscriptions could not be removed.
+fn keep_removed_plans(document: &mut Value, before: &Value, body: &ApiBody) {
+    let Some(Value::Array(plans)) = document.get_mut("plans") else {
+        return;
+    };
+    for old in plans_of(before) {
+        if plans.iter().all(|plan| plan_id(plan) != plan_id(old)) {
+            let is_open = plan_id(old).is_some_and(|id| body.exposure.plans.contains_key(id));
+            let mut plan = old.clone();
+            // They may name tags and shared policy groups that are gone too.
+            set_fields(&mut plan, &json!({"flows": [], "tags": []}));
+            let stage = if is_open {
+                PlanStage::Staging
+            } else {
+                PlanStage::Closed
+            };
+            stage.write(&mut plan);
+            plans.push(plan);
+        }
+    }
+}
+
+fn set_state(document: &mut Value, is_started: bool) {
+    let state = if is_started { "started" } else { "stopped" };
+    set_fields(document, &json!({"state": state}));
+}
+
+/// Opens the sealed properties, so that a rotation of the cluster's secrets is not taken for an edit.
+fn opened(mut document: Value, api: &str, key: &SealingKey) -> Value {
+    for entry in document
+        .get_mut("properties")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+    {
+        let fields = text(entry, "key").zip(text(entry, "value"));
+        let value = fields
+            .and_then(|(property, sealed)| key.open(PropertyRef { api, property }, sealed).ok());
+        if let Some(value) = value {
+            set_fields(entry, &json!({"value": value}));
+        }
+    }
+    document
+}

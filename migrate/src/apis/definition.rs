@@ -1,0 +1,99 @@
+//! Reads and checks the definitions of an API.
+
+use serde_json::Value;
+use tidegate_migration_item::CONTENT_FIELDS;
+use tidegate_model::{
+    Api, NoticeCode, SourceDocument, Violation,
+    deployed_part::{deployed_part, is_management_field, map_to_draft},
+    document::recognise,
+    is_same_label,
+    validate::operator_templates,
+};
+
+use super::{
+    dependencies::Dependencies,
+    findings::Findings,
+    json::{copy, list_mut, remove, sort, text},
+    versions::{self, Checked, Version},
+};
+
+/// Memberships move as grants. The other fields describe Gravitee's own state.
+const DROPPED_FIELDS: &[&str] = &[
+    "members",
+    "groups",
+    "primaryOwner",
+    "_links",
+    "definitionContext",
+    "deployedAt",
+    "originContext",
+    "state",
+    "updatedAt",
+    "workflowState",
+    "x-tidegate-envelope",
+];
+
+/// Returns the canonical form of an export or of a gateway's definition, or reports why `subject` has none.
+pub(super) fn read(subject: &str, written: &Value, findings: &mut Findings<'_>) -> Option<Value> {
+    let mut api = match recognise(written.clone()) {
+        Ok(SourceDocument::Api(api)) => api,
+        other => {
+            let violations = other
+                .err()
+                .unwrap_or_else(|| vec![Violation::new("", "", "a v2 or v4 definition")]);
+            versions::report_invalid(subject, &violations, findings);
+            return None;
+        }
+    };
+    if is_same_label(text(written, "execution_mode"), "v4-emulation-engine") {
+        // The conversion as such changes nothing for an API that already ran on the v4 engine.
+        api.notices
+            .retain(|notice| notice.code != NoticeCode::Converted || !notice.path.is_empty());
+    }
+    findings.notices(&api.notices);
+    let mut document = api.canonical;
+    remove(&mut document, DROPPED_FIELDS);
+    for plan in list_mut(&mut document, "plans") {
+        remove(plan, &["updatedAt", "needRedeployAt"]);
+    }
+    // Gravitee lists these in no fixed order, and an unchanged API must give the same item.
+    for (field, by) in [("pages", "id"), ("apiMedia", "hash"), ("metadata", "key")] {
+        sort(&mut document, field, by);
+    }
+    Some(document)
+}
+
+/// Completes a gateway's definition with the fields that change without a deployment, except pages and media.
+pub(super) fn complete(deployed: &mut Value, draft: &Value) {
+    copy(draft, deployed, |field| {
+        matches!(field, "id" | "name" | "apiVersion")
+            || (is_management_field(field) && !CONTENT_FIELDS.contains(&field))
+    });
+}
+
+/// Runs the checks that a node runs when it stores and deploys a definition.
+pub(super) fn check(
+    document: Value,
+    dependencies: &Dependencies,
+    findings: &mut Findings<'_>,
+) -> Checked {
+    let checked = tidegate_check::check(&document, &[]);
+    if !checked.violations.is_empty() {
+        return Err(checked.violations);
+    }
+    findings.notices(&checked.notices);
+    let definition = deployed_part(&document);
+    let mut blockers = operator_templates(&definition);
+    match Api::from_canonical(&definition) {
+        Ok(api) => {
+            let shared = dependencies.check(&api);
+            findings.notices(&shared.notices);
+            blockers.extend(tidegate_check::undeployable(&definition, &api));
+            blockers.extend(shared.undeployable);
+        }
+        Err(violations) => blockers.extend(violations),
+    }
+    // Gravitee serves no API without a plan either, so that needs no work.
+    blockers.retain(|violation| violation.path != "plans");
+    let blockers = map_to_draft(&document, blockers);
+    Ok(Version::new(document, blockers, &checked.notices))
+}

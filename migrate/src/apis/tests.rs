@@ -1,0 +1,337 @@
+use serde_json::{Value, json};
+use tidegate_migration_item::{ApiBody, Body, Deployed, Item, ItemKey, ItemKind, PageRule, Secret};
+
+use super::WAITS_FOR_ASSET;
+use crate::{
+    names::Existing,
+    output::{Output, Severity},
+    source::{Api, Dictionary, Group, Installation, Organization, Plan, Role},
+    translate::{TranslateOptions, translate},
+};
+
+fn plan(id: &str, security: &str) -> Value {
+    json!({"id": id, "name": id, "status": "published", "security": {"type": security}})
+}
+
+fn listed(id: &str, status: &str) -> Plan {
+    Plan {
+        id: id.to_owned(),
+        status: status.to_owned(),
+        security: "API_KEY".to_owned(),
+        ..Plan::default()
+    }
+}
+
+fn definition() -> Value {
+    json!({
+        "id": "shop", "name": "Shop", "definitionVersion": "4.0.0", "type": "proxy", "apiVersion": "1",
+        "listeners": [{"type": "http", "paths": [{"path": "/shop"}], "entrypoints": [{"type": "http-proxy"}]}],
+        "endpointGroups": [{"name": "all", "type": "http-proxy", "endpoints": [
+            {"name": "one", "type": "http-proxy", "configuration": {"target": "http://shop.test"}}
+        ]}],
+        "plans": [plan("gold", "api-key")],
+    })
+}
+
+fn with(field: &str, value: Value) -> Value {
+    let mut document = definition();
+    document[field] = value;
+    document
+}
+
+fn groovy() -> Value {
+    json!({"policy": "groovy", "enabled": true, "configuration": {"script": "return"}})
+}
+
+fn installation(draft: &Value, deployed: &Value) -> Installation {
+    let api = Api {
+        id: "shop".to_owned(),
+        name: "Shop".to_owned(),
+        definition_version: "V4".to_owned(),
+        state: "STARTED".to_owned(),
+        deployment_state: "NEED_REDEPLOY".to_owned(),
+        export: Some(Secret(json!({"api": draft}))),
+        deployed: Some(Secret(deployed.clone())),
+        plans: vec![listed("gold", "PUBLISHED")],
+        ..Api::default()
+    };
+    let group = Group {
+        id: "g1".to_owned(),
+        name: "Rivals".to_owned(),
+        ..Group::default()
+    };
+    Installation {
+        apis: vec![api],
+        groups: vec![group],
+        ..Installation::default()
+    }
+}
+
+fn run(source: &Installation) -> Output {
+    translate(source, &TranslateOptions::default(), &Existing::default())
+}
+
+fn item(out: &Output, kind: ItemKind) -> &Item {
+    out.items.iter().find(|item| item.key.kind == kind).unwrap()
+}
+
+fn body(out: &Output) -> &ApiBody {
+    let Body::Api(body) = &item(out, ItemKind::Api).body else {
+        panic!("{:?}", out.findings)
+    };
+    body
+}
+
+fn work(out: &Output) -> Vec<&str> {
+    let findings = out
+        .findings
+        .iter()
+        .filter(|one| one.severity == Severity::NeedsWork);
+    findings.map(|one| one.code.as_str()).collect()
+}
+
+#[test]
+fn only_the_deployed_plans_that_are_still_open_are_served() {
+    let draft = with(
+        "plans",
+        json!([
+            plan("free", "key-less"),
+            plan("gold", "api-key"),
+            plan("old", "key-less")
+        ]),
+    );
+    let deployed = with(
+        "plans",
+        json!([plan("old", "key-less"), plan("gold", "api-key")]),
+    );
+    let mut source = installation(&draft, &deployed);
+    source.apis[0]
+        .plans
+        .extend([listed("free", "PUBLISHED"), listed("old", "CLOSED")]);
+    let out = run(&source);
+    let Deployed::Earlier(earlier) = &body(&out).deployed else {
+        panic!("{:?}", out.findings)
+    };
+    let statuses =
+        |document: &Value| [0, 1, 2].map(|index: usize| document["plans"][index]["status"].clone());
+    assert_eq!(statuses(&earlier.0), ["closed", "published", "staging"]);
+    assert_eq!(
+        statuses(&body(&out).draft.0),
+        ["closed", "published", "published"]
+    );
+}
+
+#[test]
+fn an_api_in_sync_has_one_version_that_ignores_times() {
+    let translated = |time: &str| {
+        let mut source = installation(&with("updatedAt", json!(time)), &with("tags", json!([])));
+        source.apis[0].deployment_state = "DEPLOYED".to_owned();
+        run(&source)
+    };
+    let out = translated("2026-01-01T00:00:00Z");
+    assert_eq!(body(&out).deployed, Deployed::Draft);
+    assert_eq!(out.items, translated("2026-02-02T00:00:00Z").items);
+    assert!(
+        out.findings.iter().all(|one| one.key.kind != ItemKind::Api),
+        "{:?}",
+        out.findings
+    );
+}
+
+#[test]
+fn a_draft_never_runs_in_place_of_an_unknown_deployment() {
+    let mut source = installation(&definition(), &definition());
+    source.apis[0].deployed = None;
+    let out = run(&source);
+    assert!(!body(&out).is_active());
+    assert_eq!(work(&out), ["deployment-unknown"]);
+}
+
+#[test]
+fn a_broken_draft_does_not_stop_the_deployed_version() {
+    for draft in [
+        with("listeners", json!([])),
+        with("flows", json!([{"request": [groovy()]}])),
+    ] {
+        let out = run(&installation(&draft, &definition()));
+        assert!(body(&out).is_active());
+        assert!(!work(&out).is_empty());
+    }
+}
+
+#[test]
+fn each_groovy_step_is_reported_and_stays_enabled() {
+    let document = with(
+        "flows",
+        json!([{"request": [groovy()], "response": [groovy()]}]),
+    );
+    let out = run(&installation(&document, &document));
+    assert_eq!(work(&out), ["undeployable", "undeployable"]);
+    assert_eq!(body(&out).deployed, Deployed::Unsupported);
+    assert_eq!(body(&out).draft.0["flows"], document["flows"]);
+}
+
+#[test]
+fn an_api_waits_for_the_flows_of_the_organisation() {
+    let mut source = installation(&definition(), &definition());
+    source.organization = Some(Organization {
+        id: "acme".to_owned(),
+        document: Secret(json!({"flows": [{"pre": [groovy()]}]})),
+    });
+    let out = run(&source);
+    assert_eq!(work(&out), ["undeployable", WAITS_FOR_ASSET]);
+    assert_eq!(
+        item(&out, ItemKind::Api).needs,
+        [ItemKey::new(ItemKind::Organization, "acme")]
+    );
+}
+
+#[test]
+fn a_plan_with_an_unknown_exclusion_takes_no_subscriptions() {
+    let mut source = installation(&definition(), &definition());
+    for (group, status) in [("g1", "published"), ("gone", "deprecated")] {
+        source.apis[0].plans[0]
+            .excluded_group_ids
+            .push(group.to_owned());
+        let out = run(&source);
+        let plan = &body(&out).draft.0["plans"][0];
+        assert_eq!(plan["status"], status);
+        assert_eq!(plan["excludedGroups"], json!(["rivals"]));
+        assert_eq!(
+            item(&out, ItemKind::Api).needs,
+            [ItemKey::new(ItemKind::Group, "g1")]
+        );
+    }
+}
+
+fn page(id: &str, visibility: &str, kind: &str, reference: &str) -> Value {
+    json!({
+        "id": id, "name": id, "type": "MARKDOWN", "content": "text", "published": true, "visibility": visibility,
+        "accessControls": [{"referenceType": kind, "referenceId": reference}], "excludedAccessControls": true,
+    })
+}
+
+#[test]
+fn the_rule_of_a_page_is_mapped_or_closes_it() {
+    let pages = json!([
+        page("a", "PRIVATE", "GROUP", "g1"),
+        page("b", "PRIVATE", "GROUP", "gone"),
+        page("c", "PUBLIC", "GROUP", "gone")
+    ]);
+    let out = run(&installation(&with("pages", pages), &definition()));
+    let pages = &body(&out).draft.0["pages"];
+    assert_eq!(pages[0], page("a", "PRIVATE", "GROUP", "rivals"));
+    assert_eq!(pages[1]["published"], json!(false));
+    assert_eq!(body(&out).exposure.pages["b"].rule, PageRule::closed());
+    assert_eq!(pages[2]["accessControls"], json!([]));
+    assert_eq!(work(&out), ["page-closed"]);
+}
+
+#[test]
+fn a_v2_api_gets_what_its_export_lacks() {
+    let export = json!({
+        "gravitee": "2.0.0", "name": "Shop", "version": "1",
+        "proxy": {"virtual_hosts": [{"path": "/shop"}], "groups": [{"name": "all", "endpoints": [{"name": "one", "target": "http://shop.test"}]}]},
+        "plans": [{"id": "gold", "name": "Gold", "security": "API_KEY", "status": "PUBLISHED"}],
+        "pages": [{"id": "a", "name": "a", "type": "MARKDOWN", "content": "text"}, {"id": "aside", "type": "SYSTEM_FOLDER"}],
+    });
+    let mut source = installation(&export, &export);
+    source.roles.push(Role {
+        id: "r1".to_owned(),
+        name: "INTERN".to_owned(),
+        scope: "API".to_owned(),
+        ..Role::default()
+    });
+    let api = &mut source.apis[0];
+    api.export = Some(Secret(export));
+    api.definition_version = "V2".to_owned();
+    api.state = "STOPPED".to_owned();
+    api.lifecycle_state = "PUBLISHED".to_owned();
+    api.pages.push(page("a", "PRIVATE", "ROLE", "r1"));
+    api.plans.push(Plan {
+        security: "JWT".to_owned(),
+        ..listed("old", "CLOSED")
+    });
+    let out = run(&source);
+    let draft = &body(&out).draft.0;
+    assert!(body(&out).deployed.is_deployable() && !body(&out).is_active());
+    assert_eq!(draft["lifecycleState"], "published");
+    assert_eq!(draft["plans"][1]["status"], "closed");
+    assert_eq!(
+        draft["pages"],
+        json!([page("a", "PRIVATE", "ROLE", "INTERN")])
+    );
+}
+
+#[test]
+fn an_export_keeps_the_status_of_a_response_template() {
+    let templates = |field: &str| {
+        with(
+            "responseTemplates",
+            json!({"DEFAULT": {"*/*": {field: 418}}}),
+        )
+    };
+    let out = run(&installation(
+        &templates("statusCode"),
+        &templates("status"),
+    ));
+    assert_eq!(body(&out).deployed, Deployed::Draft);
+}
+
+#[test]
+fn an_encrypted_property_needs_the_right_secret() {
+    // From `openssl enc -aes-256-ecb -a`.
+    let document = with(
+        "properties",
+        json!([{"key": "pin", "value": "+fgdhv7/DLJ5T0raAriGEg==", "encrypted": true}]),
+    );
+    let source = installation(&document, &document);
+    let translated = |secret: Option<&str>| {
+        let options = TranslateOptions {
+            encryption_secret: secret.map(|text| Secret(text.to_owned())),
+            ..TranslateOptions::default()
+        };
+        translate(&source, &options, &Existing::default())
+    };
+    for wrong in [None, Some("short"), Some("0123456789abcdef")] {
+        let out = translated(wrong);
+        assert!(!body(&out).is_active() && work(&out).contains(&"encrypted-property"));
+    }
+    let out = translated(Some("0123456789abcdef0123456789abcdef"));
+    assert!(body(&out).is_active());
+    assert_eq!(
+        body(&out).draft.0["properties"],
+        json!([{"key": "pin", "value": "hunter2", "encrypted": false, "encryptable": true}])
+    );
+    assert!(!format!("{out:?}").contains("hunter2"));
+}
+
+#[test]
+fn a_dictionary_is_deployed_only_with_the_entries_that_run() {
+    let step = json!({"policy": "ip-filtering", "configuration": {"blacklistIps": ["{#dictionaries['blocked']['ips']}"]}});
+    let document = with("flows", json!([{"request": [step]}]));
+    for (updated, deployed, expected) in [
+        (2, Some(2), Deployed::Draft),
+        (3, Some(2), Deployed::Unknown),
+        (3, None, Deployed::Unknown),
+        (1, None, Deployed::Nothing),
+    ] {
+        let mut source = installation(&document, &document);
+        let written = json!({"type": "MANUAL", "state": "STOPPED", "created_at": 1, "updated_at": updated, "deployed_at": deployed});
+        source.dictionaries.push(Dictionary {
+            id: "blocked".to_owned(),
+            name: "Blocked".to_owned(),
+            document: Secret(written),
+            ..Dictionary::default()
+        });
+        let out = run(&source);
+        assert!(
+            matches!(&item(&out, ItemKind::Dictionary).body, Body::Asset(asset) if asset.deployed == expected),
+            "{out:?}"
+        );
+        assert_eq!(
+            item(&out, ItemKind::Api).needs.is_empty(),
+            expected == Deployed::Nothing
+        );
+    }
+}
