@@ -31,8 +31,20 @@ pub struct Finding {
 
 impl Finding {
     /// Creates a finding.
-    pub fn new(key: &ItemKey, severity: Severity, code: &str, path: &str, message: impl Into<String>) -> Self {
-        Self { key: key.clone(), severity, code: code.to_owned(), path: path.to_owned(), message: message.into() }
+    pub fn new(
+        key: &ItemKey,
+        severity: Severity,
+        code: &str,
+        path: &str,
+        message: impl Into<String>,
+    ) -> Self {
+        Self {
+            key: key.clone(),
+            severity,
+            code: code.to_owned(),
+            path: path.to_owned(),
+            message: message.into(),
+        }
     }
 }
 
@@ -48,11 +60,19 @@ pub struct Output {
 impl Output {
     /// Reports that an object moves, but behaves differently.
     pub fn differs(&mut self, key: &ItemKey, code: &str, path: &str, message: impl Into<String>) {
-        self.findings.push(Finding::new(key, Severity::Differs, code, path, message));
+        self.findings
+            .push(Finding::new(key, Severity::Differs, code, path, message));
     }
 
     /// Reports that an object, or a part of it, stays closed until the operator acts.
-    pub fn needs_work(&mut self, key: &ItemKey, code: &str, path: &str, message: impl Into<String>) {
-        self.findings.push(Finding::new(key, Severity::NeedsWork, code, path, message));
+    pub fn needs_work(
+        &mut self,
+        key: &ItemKey,
+        code: &str,
+        path: &str,
+        message: impl Into<String>,
+    ) {
+        self.findings
+            .push(Finding::new(key, Severity::NeedsWork, code, path, message));
     }
 }

@@ -40,6 +40,8 @@ pub struct Dictionary {
     pub key: String,
     /// The name, which need not be unique.
     pub name: String,
+    /// When it was last undeployed.
+    pub undeployed_ms: Option<u64>,
     /// The response, with its properties.
     pub document: Secret<Value>,
 }

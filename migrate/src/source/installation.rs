@@ -3,7 +3,10 @@
 use serde_json::Value;
 use tidegate_migration_item::{ItemKind, Secret};
 
-use super::{Api, Application, Category, Dictionary, Group, Organization, Role, SharedGroup, Subscription, Tag, User};
+use super::{
+    Api, Application, Category, Dictionary, Group, Organization, Role, SharedGroup, Subscription,
+    Tag, User,
+};
 
 /// One environment, with the users and roles of its organisation. An object is either complete or in `unread`.
 #[derive(Clone, Debug, Default, PartialEq)]
