@@ -18,6 +18,7 @@ use super::{
     mcp::McpCommand,
     media::MediaCommand,
     members::MemberCommand,
+    migrate::MigrateArgs,
     notifications::{BroadcastArgs, InboxArgs},
     nouns::{
         ApplicationCommand, ClusterCommand, EdgesCommand, KafkaCommand, KeyCommand, PlanCommand,
@@ -130,6 +131,9 @@ pub(crate) enum Command {
     /// Create an API from an OpenAPI, WSDL or AsyncAPI document
     #[command(after_help = examples::IMPORT)]
     Import(ImportArgs),
+    /// Move APIs, users and subscriptions from Gravitee
+    #[command(after_help = examples::MIGRATE)]
+    Migrate(Box<MigrateArgs>),
     /// Offer the operations of an API as MCP tools
     #[command(subcommand)]
     Mcp(McpCommand),

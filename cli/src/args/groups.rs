@@ -11,7 +11,7 @@ const GROUPS: &[(&str, &[&str])] = &[
         "Definitions",
         &[
             "apply", "get", "describe", "edit", "diff", "delete", "import", "export", "lint",
-            "explain", "schema", "mcp",
+            "explain", "schema", "mcp", "migrate",
         ],
     ),
     ("Quality", &["test", "score", "ruleset"]),

@@ -16,6 +16,7 @@ mod groups;
 mod mcp;
 mod media;
 mod members;
+mod migrate;
 mod notifications;
 mod nouns;
 mod pages;
@@ -47,6 +48,7 @@ pub(crate) use global::{DEFAULT_ENVIRONMENT, Format, Global};
 pub(crate) use mcp::McpCommand;
 pub(crate) use media::MediaCommand;
 pub(crate) use members::{MemberCommand, TargetArgs};
+pub(crate) use migrate::MigrateArgs;
 pub(crate) use notifications::{BroadcastArgs, ChannelArgument, InboxArgs, InboxCommand};
 pub(crate) use nouns::{
     ApplicationCommand, BackupArgs, BackupCommand, ClusterCommand, EdgesCommand, KafkaCommand,

@@ -5,9 +5,9 @@ use clap::CommandFactory as _;
 use super::{
     alerts, analytics, apis, applications, apply, assets, audit, categories, certificates, cluster,
     completion, debug, deployments, dev, diff, documentation, edges, edit, environments, explain,
-    export, import, kafka, keys, lint, login, managed, mcp, media, members, notifications, plans,
-    portal, quotas, resources, reviews, roles, rollouts, score, subscriptions, tokens, unreached,
-    user_groups, users, watch, write_environment,
+    export, import, kafka, keys, kinds::Kind, lint, login, managed, mcp, media, members,
+    notifications, plans, portal, quotas, resources, reviews, roles, rollouts, score,
+    subscriptions, tokens, unreached, user_groups, users, watch, write_environment,
 };
 use crate::{
     args::{Cli, Command, Global},
@@ -57,16 +57,16 @@ async fn dispatch(global: &Global, command: Command) -> Result<(), Failure> {
         Command::Broadcast(args) => notifications::broadcast(global, args).await,
         Command::Apply(args) => apply::apply(global, args).await,
         Command::Import(args) => import::run(global, args).await,
+        Command::Migrate(args) => Box::pin(super::migrate::run(global, &args)).await,
         Command::Mcp(command) => mcp::run(global, command).await,
         Command::Diff(args) => diff::run(global, args).await,
         Command::Export(args) => export::run(global, args).await,
         Command::Edit(args) => edit::run(global, args).await,
         Command::Get {
             kind,
-            category: Some(category),
-            ..
-        } => categories::get_apis(global, kind, category).await,
-        Command::Get { kind, name, .. } => resources::get(global, kind, name).await,
+            name,
+            category,
+        } => get(global, kind, name, category).await,
         Command::Describe { kind, name } => resources::describe(global, kind, name).await,
         Command::Delete(args) => resources::delete(global, args).await,
         Command::Watch { kind, after } => watch::run(global, kind.as_deref(), after).await,
@@ -107,5 +107,17 @@ async fn dispatch(global: &Global, command: Command) -> Result<(), Failure> {
         Command::Schema { kind } => super::schema::run(global.output, kind.as_deref()),
         Command::Completion { shell } => completion::script(shell),
         Command::Version => output::line(Cli::command().render_version().trim_end()),
+    }
+}
+
+async fn get(
+    global: &Global,
+    kind: &'static Kind,
+    name: Option<String>,
+    category: Option<String>,
+) -> Result<(), Failure> {
+    match category {
+        Some(category) => categories::get_apis(global, kind, category).await,
+        None => resources::get(global, kind, name).await,
     }
 }

@@ -41,6 +41,7 @@ mod managed;
 mod mcp;
 mod media;
 mod members;
+mod migrate;
 mod notifications;
 mod notifiers;
 mod offboard;

@@ -50,6 +50,7 @@ pub(super) fn edges_to_check(command: &Command) -> Option<Edges> {
             return Some(Edges::DisconnectedInCluster);
         }
         Command::Edit(args) => (args.dry_run, false),
+        Command::Migrate(args) => (args.dry_run, false),
         Command::Rollout(
             RolloutCommand::Abort { wait, .. } | RolloutCommand::Promote { wait, .. },
         ) => (false, *wait),

@@ -64,6 +64,8 @@ fn is_write(command: &Command) -> bool {
         Command::Member(
             MemberCommand::Add { target, .. } | MemberCommand::Remove { target, .. },
         ) => !target.organization && target.group.is_none(),
+        // Its dry run uses no cluster.
+        Command::Migrate(args) => !args.dry_run,
         Command::Page(verb) => !matches!(verb, PageCommand::List { .. } | PageCommand::Show { .. }),
         Command::Plan(verb) => !matches!(verb, PlanCommand::List { .. }),
         Command::Review(verb) => !matches!(verb, ReviewCommand::Show { .. }),

@@ -1,0 +1,120 @@
+//! Decides what a run sends.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tidegate_migration_item::{Item, ItemKey, ItemKind};
+use tidegate_proto::admin::v1::MigratedObject;
+
+use super::target::Inventory;
+use crate::{
+    output::Output,
+    report::{Outcome, Report},
+    source::{Installation, Unread},
+};
+
+/// A run that has changed nothing yet.
+#[derive(Debug)]
+pub struct Migration {
+    /// In the order of translation, so that the older of two conflicting objects is sent first.
+    pub(super) items: Vec<Item>,
+    /// The objects of earlier runs that still exist here.
+    pub(super) records: BTreeMap<ItemKey, MigratedObject>,
+    /// Those of them that Gravitee no longer has.
+    pub(super) removals: BTreeSet<ItemKey>,
+    pub(super) overwrites: BTreeSet<ItemKey>,
+    pub(super) planned: Report,
+}
+
+/// A name that does not select one object.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum OverwriteError {
+    /// No object matches.
+    #[error("no object that was read from Gravitee has the name or ID {0:?}")]
+    Unknown(String),
+    /// Several objects match.
+    #[error("{0:?} is ambiguous; write one of {1:?}")]
+    Ambiguous(String, Vec<String>),
+}
+
+impl Migration {
+    /// Compares the translation of `source` with what earlier runs have stored.
+    #[must_use]
+    pub fn new(source: &Installation, output: Output, inventory: Inventory) -> Self {
+        let mut planned = Report::planned(source, &output);
+        let translated: BTreeSet<&ItemKey> = output.items.iter().map(|item| &item.key).collect();
+        for entry in planned.entries.values_mut() {
+            // An entry that has only findings needs no call.
+            if entry.outcome == Outcome::Planned && !translated.contains(&entry.key) {
+                entry.outcome = Outcome::Unchanged;
+            }
+        }
+        let mut records = inventory.records;
+        records.retain(|_, record| !record.is_removed);
+        let mut removals = BTreeSet::new();
+        for (key, record) in records.iter().filter(|(key, _)| !translated.contains(key)) {
+            if !source
+                .unread
+                .iter()
+                .any(|unread| covers(unread, key, record))
+            {
+                removals.insert(key.clone());
+                planned.entry(key).outcome = Outcome::Planned;
+            }
+            if let Some(entry) = planned.entries.get_mut(key) {
+                entry.name.clone_from(&record.name);
+                entry.parents = vec![ItemKey::new(ItemKind::Api, &record.api_id)];
+            }
+        }
+        Self {
+            items: output.items,
+            records,
+            removals,
+            overwrites: BTreeSet::new(),
+            planned,
+        }
+    }
+
+    /// Lets Gravitee's version of an object replace an edit or a deletion here. `selector` is its name or ID in any letter case,
+    /// optionally after `KIND/`.
+    ///
+    /// # Errors
+    /// Fails unless exactly one object matches.
+    pub fn overwrite(&mut self, selector: &str) -> Result<(), OverwriteError> {
+        let wanted = selector.to_lowercase();
+        let is_match = |item: &&Item| {
+            let unqualified = wanted.strip_prefix(&format!("{}/", item.key.kind));
+            let names = [item.name.to_lowercase(), item.key.id.to_lowercase()];
+            names
+                .iter()
+                .any(|name| *name == wanted || Some(name.as_str()) == unqualified)
+        };
+        let found: Vec<&ItemKey> = self
+            .items
+            .iter()
+            .filter(is_match)
+            .map(|item| &item.key)
+            .collect();
+        match found.as_slice() {
+            [] => Err(OverwriteError::Unknown(selector.to_owned())),
+            &[key] => {
+                self.overwrites.insert(key.clone());
+                Ok(())
+            }
+            several => {
+                let choices = several.iter().map(|key| format!("{}/{}", key.kind, key.id));
+                Err(OverwriteError::Ambiguous(
+                    selector.to_owned(),
+                    choices.collect(),
+                ))
+            }
+        }
+    }
+}
+
+/// Returns whether a failure to read explains why a migrated object is absent.
+fn covers(unread: &Unread, key: &ItemKey, record: &MigratedObject) -> bool {
+    let is_its_source = |id: &str| key.id == id || key.source_group() == Some(id);
+    unread.kind == key.kind
+        && unread.id.as_deref().is_none_or(is_its_source)
+        && unread.api.as_ref().is_none_or(|api| *api == record.api_id)
+}

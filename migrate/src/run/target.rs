@@ -1,0 +1,61 @@
+//! The environment that a migration writes to.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tidegate_migration_item::{Item, ItemKey, ItemKind};
+use tidegate_proto::admin::v1::{
+    MigrateItemResponse, MigratedObject, migrate_item_request::Action,
+};
+
+use crate::names::Existing;
+
+/// One call of `MigrateItem`.
+#[derive(Clone, Copy, Debug)]
+pub struct Call<'a> {
+    /// What to do.
+    pub action: Action,
+    /// The object.
+    pub key: &'a ItemKey,
+    /// Its translation, unless it is being removed.
+    pub item: Option<&'a Item>,
+    /// Whether the item replaces an edit that was made here.
+    pub overwrite: bool,
+}
+
+/// Sends calls to a cluster, and retries them.
+pub trait Target {
+    /// A failure that ends the run.
+    type Error;
+
+    /// Sends a call. The failure of one object is an outcome.
+    ///
+    /// # Errors
+    /// Fails if no further call can succeed.
+    fn send(
+        &self,
+        call: Call<'_>,
+    ) -> impl Future<Output = Result<MigrateItemResponse, Self::Error>>;
+}
+
+/// What the environment has before a run.
+#[derive(Clone, Debug, Default)]
+pub struct Inventory {
+    /// The objects of earlier runs from the same source.
+    pub records: BTreeMap<ItemKey, MigratedObject>,
+    /// The names that are in use.
+    pub names: BTreeSet<(ItemKind, String)>,
+}
+
+impl Inventory {
+    /// Returns the names that translation must keep or avoid.
+    #[must_use]
+    pub fn existing(&self) -> Existing {
+        let records = self.records.iter();
+        Existing {
+            assigned: records
+                .map(|(key, record)| (key.clone(), record.name.clone()))
+                .collect(),
+            taken: self.names.clone(),
+        }
+    }
+}
