@@ -84,16 +84,17 @@ fn dictionary(source: &Dictionary, names: &mut Names, out: &mut Output) -> Depen
         let message = "it is empty until a node has fetched its entries: check that the nodes can reach its URL";
         out.differs(&key, "dictionary-fetched", "provider", message);
         Deployed::Draft
+    } else if state.deployed_ms.is_some() && source.undeployed_ms >= state.deployed_ms {
+        // Undeploying sets `deployed_at` too.
+        Deployed::Nothing
     } else if state.deployed_ms.is_some() && (is_dynamic || state.deployed_ms >= state.updated_ms) {
-        let message = "its entries are deployed, because Gravitee shows a deployed and an undeployed dictionary alike: undeploy it if it is not in use";
-        out.differs(&key, "dictionary-deployed", "", message);
         // Gateways keep the last entries of a dynamic dictionary that was stopped.
         Deployed::Earlier(Secret(entries))
     } else if state.deployed_ms.is_none() && state.updated_ms <= state.created_ms {
         Deployed::Nothing
     } else {
         // An edit also clears `deployed_at`, while gateways keep the earlier entries.
-        let message = "it has changes that are not deployed, and Gravitee does not show the entries that run: deploy it in Gravitee, and run again";
+        let message = "it has changes that are not deployed, and Gravitee does not show the entries that run: deploy or undeploy it in Gravitee, and run again";
         out.needs_work(&key, "deployment-unknown", "", message);
         Deployed::Unknown
     };

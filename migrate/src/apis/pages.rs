@@ -64,15 +64,8 @@ pub(super) fn map(
         } else {
             listed.get(id.as_str()).copied()
         };
-        let access = complete.and_then(|complete| readers(&Audience::of(complete), directory, findings)).unwrap_or_else(|| {
-            let message = format!(
-                "only editors can read the page {:?}, because its rule names an unknown group or API role: correct the rule in Gravitee, and run again",
-                text(page, "name")
-            );
-            findings.needs_work("page-closed", "pages", &message);
-            // A plan whose terms are not published would not ask for them.
-            PageExposure { is_published: terms.contains(&id), is_public: false, rule: PageRule::closed() }
-        });
+        let mapped = complete.and_then(|page| readers(&Audience::of(page), directory, findings));
+        let access = mapped.unwrap_or_else(|| closed(page, terms.contains(&id), findings));
         if page
             .get("source")
             .is_some_and(|source| !text(source, "type").is_empty())
@@ -129,6 +122,21 @@ fn readers(
         is_public,
         rule,
     })
+}
+
+/// Reports a page whose rule cannot be mapped, and keeps it from all readers.
+fn closed(page: &Value, is_terms: bool, findings: &mut Findings<'_>) -> PageExposure {
+    let message = format!(
+        "only editors can read the page {:?}, because its rule names an unknown group or API role: correct the rule in Gravitee, and run again",
+        text(page, "name")
+    );
+    findings.needs_work("page-closed", "pages", &message);
+    PageExposure {
+        // A plan whose terms are not published would not ask for them.
+        is_published: is_terms,
+        is_public: false,
+        rule: PageRule::closed(),
+    }
 }
 
 fn write(page: &mut Value, access: &PageExposure) {

@@ -311,8 +311,9 @@ fn a_dictionary_is_deployed_only_with_the_entries_that_run() {
     let step = json!({"policy": "ip-filtering", "configuration": {"blacklistIps": ["{#dictionaries['blocked']['ips']}"]}});
     let document = with("flows", json!([{"request": [step]}]));
     for (updated, deployed, expected) in [
-        (2, Some(2), Deployed::Draft),
-        (3, Some(2), Deployed::Unknown),
+        (5, Some(5), Deployed::Draft),
+        (2, Some(2), Deployed::Nothing),
+        (6, Some(5), Deployed::Unknown),
         (3, None, Deployed::Unknown),
         (1, None, Deployed::Nothing),
     ] {
@@ -322,6 +323,7 @@ fn a_dictionary_is_deployed_only_with_the_entries_that_run() {
             id: "blocked".to_owned(),
             name: "Blocked".to_owned(),
             document: Secret(written),
+            undeployed_ms: Some(2),
             ..Dictionary::default()
         });
         let out = run(&source);
