@@ -3,6 +3,7 @@
 
 mod broker;
 pub mod callback;
+pub mod gravitee;
 pub mod http;
 mod install;
 pub mod kafka;

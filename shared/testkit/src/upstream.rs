@@ -94,10 +94,11 @@ fn serve(stream: TcpStream, text: &str, counter: &AtomicU64) -> anyhow::Result<(
         counter.fetch_add(1, Ordering::Relaxed);
         let body = format!("{text}\n{head}");
         let sent = if head.starts_with("HEAD ") { "" } else { &body };
-        write!(
-            writer,
+        // A second write would wait for the client's delayed acknowledgement.
+        let response = format!(
             "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: {}\r\n\r\n{sent}",
             body.len()
-        )?;
+        );
+        writer.write_all(response.as_bytes())?;
     }
 }

@@ -1,0 +1,234 @@
+//! The routes, with their default filters and orders.
+
+use http::StatusCode;
+use serde_json::{Value, json};
+
+use super::{
+    id::index_of,
+    model::{Api, ApiKind, ApiState, Generated},
+    paging::{Query, Reply},
+    responses::{apis, assets, consumers, identity, pages, plans},
+};
+
+/// Not 404, which a client would take for a deletion.
+const NO_ROUTE: StatusCode = StatusCode::NOT_IMPLEMENTED;
+
+/// An authenticated GET.
+pub(super) struct Request<'a> {
+    pub model: &'a Generated,
+    pub query: Query<'a>,
+    pub is_admin: bool,
+}
+
+impl Request<'_> {
+    pub(super) fn respond(&self, path: &str) -> Reply {
+        let path = path
+            .strip_prefix("/management/")
+            .ok_or(StatusCode::NOT_FOUND)?;
+        match Vec::from_iter(path.split_terminator('/')).as_slice() {
+            [
+                "organizations",
+                "DEFAULT",
+                "environments",
+                "DEFAULT",
+                rest @ ..,
+            ] => self.v1(rest),
+            ["organizations", "DEFAULT", rest @ ..] => self.organization(rest),
+            ["v2", "environments", "DEFAULT", rest @ ..]
+            | [
+                "v2",
+                "organizations",
+                "DEFAULT",
+                "environments",
+                "DEFAULT",
+                rest @ ..,
+            ] => self.v2(rest),
+            _ => Err(StatusCode::NOT_FOUND),
+        }
+    }
+
+    fn organization(&self, path: &[&str]) -> Reply {
+        let users = &self.model.users;
+        Ok(match path {
+            [] => assets::organization(self.model),
+            ["environments"] => {
+                json!([assets::environment("OTHER"), assets::environment("DEFAULT")])
+            }
+            ["user"] => identity::caller(&users[if self.is_admin { 0 } else { 8 }]),
+            ["users"] => self.query.page_v1(users, identity::listed_user)?,
+            ["users", id] => identity::user(find(users, "user", id)?),
+            ["configuration", "rolescopes", scope, "roles"] => identity::roles_of(scope),
+            ["configuration", "tags"] => json!([{"id": "internal", "name": "Internal"}]),
+            ["configuration", "tenants" | "entrypoints" | "identities"] => json!([]),
+            _ => return Err(NO_ROUTE),
+        })
+    }
+
+    fn v1(&self, path: &[&str]) -> Reply {
+        let model = self.model;
+        let application = |id: &str| find(&model.applications, "application", id);
+        Ok(match path {
+            [] => assets::environment("DEFAULT"),
+            ["configuration", "groups"] => model
+                .groups
+                .iter()
+                .map(|it| identity::group(model, it))
+                .collect(),
+            ["configuration", "groups", id, "members"] => {
+                identity::group_members(model, find(&model.groups, "group", id)?)
+            }
+            ["configuration", "categories"] => json!([assets::category()]),
+            ["configuration", "dictionaries"] => json!([assets::listed_dictionary()]),
+            ["configuration", "dictionaries", id] => {
+                find(&[assets::dictionary()], "dictionary", id)?.clone()
+            }
+            ["apis", id, "export"] => apis::export_v2(model, self.api_of(id, &[ApiKind::V2])?),
+            ["apis", id, "pages"] => pages::all(model, self.api(id)?, pages::Format::V1),
+            ["platform", "events"] => self.platform_events()?,
+            ["applications", "_paged"] => self.applications()?,
+            ["applications", id] => consumers::application(model, application(id)?),
+            ["applications", id, "members"] => consumers::members(model, application(id)?),
+            ["applications", id, "metadata"] => consumers::metadata(application(id)?),
+            ["configuration", "metadata" | "dashboards"]
+            | ["portal", "pages"]
+            | ["apis", _, "notificationsettings" | "alerts"] => json!([]),
+            _ => return Err(NO_ROUTE),
+        })
+    }
+
+    /// This list requires a period, and counts its pages from 0.
+    fn platform_events(&self) -> Reply {
+        let number = |name: &str, default: &str| {
+            self.query
+                .get(name, default)
+                .parse::<u64>()
+                .or(Err(StatusCode::BAD_REQUEST))
+        };
+        if number("from", "")? >= number("to", "")? || number("size", "10")? > 100 {
+            return Err(StatusCode::BAD_REQUEST);
+        }
+        if self.query.get("type", "") != "UNPUBLISH_DICTIONARY" {
+            return Err(NO_ROUTE);
+        }
+        let page = number("page", "0")?;
+        let content = Vec::from_iter((page == 0).then(assets::dictionary_undeployment));
+        Ok(
+            json!({"content": content, "pageNumber": page, "pageElements": content.len(), "totalElements": 1}),
+        )
+    }
+
+    fn applications(&self) -> Reply {
+        let (model, query) = (self.model, self.query);
+        let status = query.get("status", "ACTIVE");
+        let all = model.applications.iter();
+        let mut listed = Vec::from_iter(all.filter(|it| self.is_admin && it.status == status));
+        if query.get("order", "name") == "name" {
+            listed.sort_by_key(|&it| &it.name);
+        }
+        if status == "ARCHIVED" || query.lists("exclude", "", "OWNER") {
+            return query.page_v1(&listed, |it| consumers::short_application(model, it));
+        }
+        query.page_v1(&listed, |it| consumers::application(model, it))
+    }
+
+    fn v2(&self, path: &[&str]) -> Reply {
+        let (model, query) = (self.model, self.query);
+        match path {
+            ["shared-policy-groups"] => {
+                query.page_v2(&assets::shared_groups(), |it| it.draft.clone())
+            }
+            ["shared-policy-groups", id] => {
+                Ok(find(&assets::shared_groups(), "shared", id)?.draft.clone())
+            }
+            ["shared-policy-groups", id, "histories"] => {
+                let mut history = find(&assets::shared_groups(), "shared", id)?
+                    .history
+                    .to_vec();
+                if query.get("sortBy", "-updatedAt").starts_with('-') {
+                    history.reverse();
+                }
+                query.page_v2(&history, Value::clone)
+            }
+            ["apis"] => {
+                let all = model.apis.iter();
+                let mut listed =
+                    Vec::from_iter(all.filter(|it| self.is_admin && it.state != ApiState::Deleted));
+                listed.sort_by_key(|&it| &it.name);
+                query.page_v2(&listed, |api| {
+                    let mut body = apis::api(model, api);
+                    for field in ["deploymentState", "primaryOwner"] {
+                        if !query.lists("expands", "", field) {
+                            body[field] = Value::Null;
+                        }
+                    }
+                    body
+                })
+            }
+            ["apis", id, "_export", "definition"] => Ok(apis::export_v4(
+                model,
+                self.api_of(id, &[ApiKind::V4, ApiKind::Webhook])?,
+            )),
+            ["apis", id, rest @ ..] => self.below_api(self.api(id)?, rest),
+            _ => Err(NO_ROUTE),
+        }
+    }
+
+    fn below_api(&self, api: &Api, path: &[&str]) -> Reply {
+        let (model, query) = (self.model, self.query);
+        match path {
+            [] => Ok(apis::api(model, api)),
+            ["members"] => query.slice_v2(&apis::members(model, api), Value::clone),
+            ["events"] => {
+                let mut events = apis::events(model, api);
+                events.retain(|event| {
+                    event["type"]
+                        .as_str()
+                        .is_some_and(|kind| query.lists("types", kind, kind))
+                });
+                query.page_v2(&events, Value::clone)
+            }
+            ["plans"] => {
+                let all = api.draft.plans.iter();
+                let listed = Vec::from_iter(
+                    all.filter(|it| query.lists("statuses", "PUBLISHED", it.status)),
+                );
+                query.slice_v2(&listed, |plan| plans::managed(model, api, plan))
+            }
+            ["subscriptions"] => {
+                let all = api.subscriptions.iter().rev();
+                let listed =
+                    Vec::from_iter(all.filter(|it| query.lists("statuses", "ACCEPTED", it.status)));
+                query.page_v2(&listed, |it| consumers::subscription(model, api, it))
+            }
+            ["subscriptions", id, "api-keys"] => {
+                let found = api.subscriptions.iter().find(|it| it.id == *id);
+                let subscription = found.ok_or(StatusCode::NOT_FOUND)?;
+                query.slice_v2(&subscription.keys, |key| {
+                    consumers::key(model, subscription, key)
+                })
+            }
+            _ => Err(NO_ROUTE),
+        }
+    }
+
+    fn api(&self, id: &str) -> Result<&Api, StatusCode> {
+        let api = find(&self.model.apis, "api", id)?;
+        (api.state != ApiState::Deleted)
+            .then_some(api)
+            .ok_or(StatusCode::NOT_FOUND)
+    }
+
+    fn api_of(&self, id: &str, kinds: &[ApiKind]) -> Result<&Api, StatusCode> {
+        let api = self.api(id)?;
+        kinds
+            .contains(&api.kind)
+            .then_some(api)
+            .ok_or(StatusCode::BAD_REQUEST)
+    }
+}
+
+fn find<'a, T>(all: &'a [T], namespace: &str, id: &str) -> Result<&'a T, StatusCode> {
+    index_of(namespace, id)
+        .and_then(|index| all.get(index))
+        .ok_or(StatusCode::NOT_FOUND)
+}
