@@ -21,6 +21,7 @@ mod kafka;
 mod manual;
 mod media;
 mod message_apis;
+mod migration;
 mod notifications;
 mod operations;
 mod pages;

@@ -3,7 +3,6 @@
 mod asyncapi;
 mod editions;
 mod exports;
-pub(crate) mod gravitee;
 mod grpc;
 mod inline;
 mod mcp;

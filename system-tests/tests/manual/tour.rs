@@ -178,11 +178,6 @@ fn the_command_line_is_used_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
-fn definitions_and_callers_of_gravitee_move_as_written() -> anyhow::Result<()> {
-    run_page("docs/guides/gravitee-migration.md", 14)
-}
-
-#[test]
 fn edges_join_and_keys_are_replaced_as_written() -> anyhow::Result<()> {
     run_page("docs/concepts/cluster-certificates-and-keys.md", 6)
 }
@@ -298,7 +293,6 @@ pub(crate) fn run_page_on(
     );
     let upstream = &*system.upstream()?.to_string();
     let rest = system.address("control", 0, "rest")?.to_string();
-    let gravitee = format!("http://{}", crate::imports::gravitee::start(upstream)?);
     let _background = Background(system.data_dir());
     let edge = system.edge(0)?.to_string();
     let grpc = format!("localhost:{}", system.address("control", 0, "grpc")?.port());
@@ -311,7 +305,6 @@ pub(crate) fn run_page_on(
         text.replace("127.0.0.1:8082", &edge)
             .replace("127.0.0.1:8083", &rest)
             .replace("localhost:7400", &grpc)
-            .replace("https://gravitee.example.com", &gravitee)
             .replace("127.0.0.1:9900", upstream)
     };
     let mut differences = Vec::new();

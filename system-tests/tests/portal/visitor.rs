@@ -67,11 +67,12 @@ impl Visitor {
             &message,
         ]
         .concat();
-        let target = format!("/tidegate.portal.v1.{}", method.replace('.', "Service/"));
+        let (package, method) = method.split_once(':').unwrap_or(("portal", method));
+        let target = format!("/tidegate.{package}.v1.{}", method.replace('.', "Service/"));
         self.send(("POST", &target), "application/grpc-web+proto", &frame)
     }
 
-    /// Returns the response of a `method` such as `Catalogue.GetApi`.
+    /// Returns the response of a `method` such as `Catalogue.GetApi`, or `admin:Member.GetPermissions` outside the portal.
     pub(crate) fn call<T: Message + Default>(
         &self,
         method: &str,
