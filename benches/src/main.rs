@@ -8,6 +8,7 @@ mod http;
 mod kafka;
 mod llm;
 mod messages;
+mod migration;
 mod mixed;
 mod neighbours;
 mod page;
@@ -55,6 +56,8 @@ enum Subject {
     Neighbours(neighbours::Arguments),
     /// `tidegate score` against the Spectral CLI
     Score,
+    /// CPU time of `tidegate migrate` for an installation and a tenth of it
+    Migration(migration::Arguments),
     /// Control plane: against etcd, with many edges, and with a large data set
     Control {
         /// Parts to measure (default: all).
@@ -82,6 +85,7 @@ fn main() -> anyhow::Result<()> {
         Subject::Llm(arguments) => llm::run(&arguments),
         Subject::Neighbours(arguments) => neighbours::run(&arguments),
         Subject::Score => score::run(),
+        Subject::Migration(arguments) => migration::run(&arguments),
         Subject::Control { parts, extent } => control::run(&parts, &extent),
     }
 }
