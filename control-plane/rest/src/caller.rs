@@ -3,14 +3,16 @@
 use std::{convert::Infallible, net::SocketAddr, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, header, request::Parts};
+use http::{
+    HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode, header, request::Parts,
+};
 use tidegate_control_fairness::{self as fairness, ActionLookup};
 use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_proto::{
     admin::v1::{
         WhoAmIRequest, analytics_service_client::AnalyticsServiceClient,
         api_service_client::ApiServiceClient, application_service_client::ApplicationServiceClient,
-        audit_service_client::AuditServiceClient,
+        asset_service_client::AssetServiceClient, audit_service_client::AuditServiceClient,
         automation_service_client::AutomationServiceClient,
         broadcast_service_client::BroadcastServiceClient,
         certificate_service_client::CertificateServiceClient,
@@ -122,6 +124,10 @@ impl Caller {
             .max_decoding_message_size(MESSAGE_BYTES_MAX)
     }
 
+    pub(crate) fn assets(&self) -> AssetServiceClient<Client> {
+        AssetServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+
     pub(crate) fn webhooks(&self) -> WebhookServiceClient<Client> {
         WebhookServiceClient::new(self.client.clone())
     }
@@ -196,6 +202,18 @@ impl Caller {
 
     pub(crate) fn audit(&self) -> AuditServiceClient<Client> {
         AuditServiceClient::new(self.client.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
+    }
+}
+
+/// Returns `None` for a part of a response that the caller may not read, or that has just been deleted.
+pub(crate) fn unless_hidden<T>(result: Result<T, Problem>) -> Result<Option<T>, Problem> {
+    match result {
+        Err(problem)
+            if [StatusCode::FORBIDDEN, StatusCode::NOT_FOUND].contains(&problem.status()) =>
+        {
+            Ok(None)
+        }
+        result => result.map(Some),
     }
 }
 

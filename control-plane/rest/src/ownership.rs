@@ -48,7 +48,8 @@ fn derived_fields(api: &proto::Api) -> Fields {
     fields
 }
 
-fn primary_owner(owner: &proto::MemberRef) -> Option<Value> {
+/// Returns the JSON of a primary owner, unless only administrators own the object.
+pub(crate) fn primary_owner(owner: &proto::MemberRef) -> Option<Value> {
     let kind = match owner.kind() {
         MemberKind::User => "USER",
         MemberKind::Group => "GROUP",

@@ -7,7 +7,7 @@ use url::form_urlencoded;
 use crate::{caller::Caller, input::RequestPart, response::Entity};
 
 /// Maximum page size. Larger requests are clamped, and the response reports the actual size.
-const PER_PAGE_MAX: u32 = 500;
+pub(crate) const PER_PAGE_MAX: u32 = 500;
 
 /// Pagination parameters.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]

@@ -63,6 +63,10 @@ pub(crate) struct Accepted<T>(pub T);
 #[derive(Debug)]
 pub(crate) struct NoContent;
 
+/// 200 without a body.
+#[derive(Debug)]
+pub(crate) struct Done;
+
 /// 200 with plain text.
 #[derive(Debug)]
 pub(crate) struct Text(pub String);
@@ -131,6 +135,18 @@ impl<T: Entity> ApiResponse for Accepted<T> {
 
 impl ApiResponse for NoContent {
     const STATUS: StatusCode = StatusCode::NO_CONTENT;
+
+    fn content(_: &mut SchemaGenerator) -> Option<(&'static str, Schema)> {
+        None
+    }
+
+    fn into_response(self) -> Result<Response, Problem> {
+        Ok(Self::STATUS.into_response())
+    }
+}
+
+impl ApiResponse for Done {
+    const STATUS: StatusCode = StatusCode::OK;
 
     fn content(_: &mut SchemaGenerator) -> Option<(&'static str, Schema)> {
         None

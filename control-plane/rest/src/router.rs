@@ -86,10 +86,12 @@ pub enum RouterError {
 /// Fails if an operation has an invalid description, which the tests rule out.
 pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, RouterError> {
     let (groups, automation) = (routes::all()?, automation::all()?);
+    let (v1_bases, v1) = ([BASE_V1], routes::v1::operations()?);
     let mut methods: BTreeMap<String, MethodRouter> = BTreeMap::new();
     let management = groups
         .iter()
-        .map(|(_, operations)| (BASES.as_slice(), operations));
+        .map(|(_, operations)| (BASES.as_slice(), operations))
+        .chain([(v1_bases.as_slice(), &v1)]);
     for (bases, operations) in management.chain(
         automation
             .iter()
@@ -116,6 +118,10 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
     let router = router
         .route("/openapi.json", document.clone())
         .route("/management/v2/openapi.json", document)
+        .route(
+            "/management/openapi.json",
+            serve_json(&routes::v1::document(&v1)),
+        )
         .route(
             "/automation/openapi.json",
             serve_json(&automation::document(&automation)),
@@ -363,6 +369,27 @@ mod tests {
             }
         }
         assert!(ids.len() > 40, "{}", ids.len());
+    }
+
+    #[tokio::test]
+    async fn every_route_of_version_1_is_served_and_needs_a_token() {
+        let router = rejecting_router(None);
+        let document = routes::v1::document(&routes::v1::operations().unwrap());
+        for (path, methods) in document["paths"].as_object().unwrap() {
+            for method in methods.as_object().unwrap().keys() {
+                let response = send(
+                    &router,
+                    &method.to_uppercase(),
+                    &path.replace(['{', '}'], ""),
+                )
+                .await;
+                assert_eq!(
+                    response.status(),
+                    StatusCode::UNAUTHORIZED,
+                    "{method} {path}"
+                );
+            }
+        }
     }
 
     #[tokio::test]

@@ -13,3 +13,8 @@ apiVersion: tidegate/v1
 kind: Page
 metadata: {name: welcome, id: contract-portal-page}
 spec: {type: markdown}
+---
+apiVersion: tidegate/v1
+kind: SharedPolicyGroup
+metadata: {name: Steps, id: contract-group}
+spec: {apiType: proxy, phase: request, steps: []}

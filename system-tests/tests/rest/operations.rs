@@ -239,7 +239,7 @@ pub(super) fn text(value: &Value) -> &str {
 }
 
 /// Waits until an edge responds to a key with this status.
-fn await_key(system: &System, key: &str, status: u16) -> anyhow::Result<()> {
+pub(super) fn await_key(system: &System, key: &str, status: u16) -> anyhow::Result<()> {
     eventually(&format!("{status} for {key}"), TEST_TIMEOUT, || {
         let headers = [("X-Gravitee-Api-Key", key)];
         Ok(http::get_with(system.edge(0)?, "/keyed", &headers)?.status == status)

@@ -15,7 +15,7 @@ fn start() -> anyhow::Result<System> {
 }
 
 /// Creates a user, and returns a client with a token of theirs.
-fn user<'a>(system: &'a System, name: &str) -> anyhow::Result<Rest<'a>> {
+pub(super) fn user<'a>(system: &'a System, name: &str) -> anyhow::Result<Rest<'a>> {
     system.ok(&["user", "create", name, "--no-password"])?;
     let token = system.json(&["token", "create", name, "--user", name])?;
     Ok(Rest::with_token(

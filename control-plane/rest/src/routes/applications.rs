@@ -54,8 +54,7 @@ pub(super) fn operations() -> Operations {
             (Method::DELETE, ONE),
             "Deletes an application with its subscriptions",
             delete,
-        )?
-        .also_v1(),
+        )?,
     ])
 }
 
@@ -157,9 +156,9 @@ impl RequestPart for Filter {}
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-struct OfApplication {
+pub(super) struct OfApplication {
     /// ID or name of the application.
-    application_id: String,
+    pub application_id: String,
 }
 
 impl RequestPart for OfApplication {}
@@ -215,12 +214,21 @@ async fn create(
 }
 
 async fn get(caller: Caller, input: Input<OfApplication>) -> Result<Found<Application>, Problem> {
+    Ok(Found(
+        find(&caller, input.path.application_id).await?.into(),
+    ))
+}
+
+pub(super) async fn find(
+    caller: &Caller,
+    application: String,
+) -> Result<proto::Application, Problem> {
     let request = GetApplicationRequest {
         environment: caller.environment.clone(),
-        application: input.path.application_id,
+        application,
     };
     let found = caller.applications().get_application(request).await?;
-    Ok(Found(found.into_inner().into()))
+    Ok(found.into_inner())
 }
 
 async fn update(
@@ -246,7 +254,10 @@ async fn update(
     Ok(Found(updated.into_inner().into()))
 }
 
-async fn delete(caller: Caller, input: Input<OfApplication>) -> Result<NoContent, Problem> {
+pub(super) async fn delete(
+    caller: Caller,
+    input: Input<OfApplication>,
+) -> Result<NoContent, Problem> {
     check_deletion(&caller, Kind::Application, &input.path.application_id).await?;
     let request = DeleteApplicationRequest {
         environment: caller.environment.clone(),

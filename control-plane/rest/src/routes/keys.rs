@@ -115,7 +115,7 @@ impl ApiKey {
     }
 }
 
-async fn keys(
+pub(super) async fn keys(
     caller: &Caller,
     subscription: &proto::Subscription,
 ) -> Result<Vec<proto::ApiKey>, Problem> {
@@ -190,9 +190,19 @@ impl RequestPart for OfKey {}
 /// Returns the subscription of the path, if it has the key.
 async fn owner(caller: &Caller, path: &OfKey) -> Result<proto::Subscription, Problem> {
     let subscription = subscriptions::find(caller, &path.subscription).await?;
-    let keys = keys(caller, &subscription).await?;
-    if keys.iter().any(|key| key.id == path.api_key_id) {
-        return Ok(subscription);
+    require_key(caller, &subscription, &path.api_key_id).await?;
+    Ok(subscription)
+}
+
+/// Fails unless the subscription has a key with this ID.
+pub(super) async fn require_key(
+    caller: &Caller,
+    subscription: &proto::Subscription,
+    id: &str,
+) -> Result<(), Problem> {
+    let keys = keys(caller, subscription).await?;
+    if keys.iter().any(|key| key.id == id) {
+        return Ok(());
     }
     // Never echo the ID: the client may have sent the key itself by mistake.
     let message = "the subscription has no such API key";

@@ -142,9 +142,18 @@ impl RequestPart for OwnershipTransfer {}
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 #[schemars(inline)]
-enum OwnerType {
+pub(super) enum OwnerType {
     User,
     Group,
+}
+
+impl OwnerType {
+    pub(super) fn kind(named: Option<Self>) -> MemberKind {
+        match named {
+            Some(Self::Group) => MemberKind::Group,
+            Some(Self::User) | None => MemberKind::User,
+        }
+    }
 }
 
 fn target(caller: &Caller, api: String) -> Target {
@@ -156,7 +165,7 @@ fn target(caller: &Caller, api: String) -> Target {
     }
 }
 
-fn member(kind: MemberKind, name: String) -> proto::MemberRef {
+pub(super) fn member(kind: MemberKind, name: String) -> proto::MemberRef {
     proto::MemberRef {
         kind: kind.into(),
         name,
@@ -164,30 +173,37 @@ fn member(kind: MemberKind, name: String) -> proto::MemberRef {
     }
 }
 
-async fn list(caller: Caller, input: Input<OfApi, Paging>) -> Result<Found<Page<Member>>, Problem> {
+/// Reads all memberships in a target.
+pub(super) async fn memberships(
+    caller: &Caller,
+    target: Target,
+) -> Result<Vec<proto::Membership>, Problem> {
     let mut request = ListMembersRequest {
-        target: Some(target(&caller, input.path.api_id)),
+        target: Some(target),
         page_size: BATCH_SIZE,
         ..ListMembersRequest::default()
     };
-    let is_user = |member: &proto::MemberRef| member.kind() == MemberKind::User;
-    // The total count needs every page.
-    let mut users = Vec::new();
+    let mut all = Vec::new();
     loop {
         let found = caller
             .members()
             .list_members(request.clone())
             .await?
             .into_inner();
-        let memberships = found.memberships.into_iter();
-        let of_users = memberships.filter(|one| one.member.as_ref().is_some_and(is_user));
-        users.extend(of_users.map(Member::from));
+        all.extend(found.memberships);
         if found.next_page_token.is_empty() {
-            break;
+            return Ok(all);
         }
         request.page_token = found.next_page_token;
     }
-    let (users, total) = input.query.of(users);
+}
+
+async fn list(caller: Caller, input: Input<OfApi, Paging>) -> Result<Found<Page<Member>>, Problem> {
+    // The total count needs every page.
+    let mut all = memberships(&caller, target(&caller, input.path.api_id)).await?;
+    let is_user = |member: &proto::MemberRef| member.kind() == MemberKind::User;
+    all.retain(|one| one.member.as_ref().is_some_and(is_user));
+    let (users, total) = input.query.of(all.into_iter().map(Member::from).collect());
     Ok(Found(Page::new(&caller, input.query, users, total)))
 }
 
@@ -238,10 +254,7 @@ async fn transfer(
     caller: Caller,
     input: Input<OfApi, Nothing, OwnershipTransfer>,
 ) -> Result<NoContent, Problem> {
-    let kind = match input.body.user_type {
-        Some(OwnerType::Group) => MemberKind::Group,
-        Some(OwnerType::User) | None => MemberKind::User,
-    };
+    let kind = OwnerType::kind(input.body.user_type);
     let request = TransferOwnershipRequest {
         target: Some(target(&caller, input.path.api_id)),
         member: Some(member(kind, input.body.user_id)),

@@ -21,8 +21,10 @@ mod reviews;
 mod rollouts;
 mod rulesets;
 mod scores;
+mod shared_groups;
 mod subscriptions;
 mod tags;
+pub(crate) mod v1;
 mod verify;
 pub(crate) mod webhooks;
 

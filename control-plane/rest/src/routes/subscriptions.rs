@@ -157,10 +157,10 @@ struct Named {
     name: String,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 #[schemars(inline)]
-enum Status {
+pub(super) enum Status {
     Pending,
     Accepted,
     Rejected,

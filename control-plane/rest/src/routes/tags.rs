@@ -3,7 +3,7 @@
 use super::{
     analytics, apis, applications, audits, categories, certificates, deployments, imports, keys,
     media, members, metadata, notifications, pages, plans, reviews, rollouts, rulesets, scores,
-    subscriptions, verify, webhooks,
+    shared_groups, subscriptions, verify, webhooks,
 };
 use crate::operation::Operation;
 
@@ -21,6 +21,7 @@ pub(crate) fn all()
         ("Webhooks", webhooks::operations()?),
         ("API keys", keys::operations()?),
         ("Applications", applications::operations()?),
+        ("Shared policy groups", shared_groups::operations()?),
         ("Categories", categories::operations()?),
         ("Certificates", certificates::operations()?),
         ("Media", media::operations()?),

@@ -72,10 +72,10 @@ impl ConsumerConfiguration {
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Webhook {
-    consumer_configuration: ConsumerConfiguration,
-    consumer_status: ConsumerStatus,
+    pub consumer_configuration: ConsumerConfiguration,
+    pub consumer_status: ConsumerStatus,
     #[serde(skip_serializing_if = "Option::is_none")]
-    failure_cause: Option<String>,
+    pub failure_cause: Option<String>,
     /// The position of the message that has caused the failure, if one has.
     #[serde(skip_serializing_if = "Option::is_none")]
     failure_position: Option<String>,
@@ -87,7 +87,7 @@ pub(crate) struct Webhook {
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "UPPERCASE")]
 #[schemars(inline)]
-enum ConsumerStatus {
+pub(crate) enum ConsumerStatus {
     Started,
     Failure,
     Stopped,

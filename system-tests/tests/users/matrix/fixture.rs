@@ -46,6 +46,10 @@ impl Fixture {
                     "{{api: {name}-api, hosts: [{name}.test], certificate: 'secret://file/a', key: 'secret://file/a'}}"
                 ),
             ),
+            manifest(
+                "SharedPolicyGroup",
+                "{apiType: proxy, phase: request, steps: []}",
+            ),
             manifest("Group", "{}"),
             manifest("Page", &page),
             named("Page", &of_portal, "{type: markdown, published: true}"),

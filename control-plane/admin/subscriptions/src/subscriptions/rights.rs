@@ -1,13 +1,16 @@
 //! Who may change a subscription.
 
-use tidegate_control_access::Target;
+use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
     AdminError, DraftSummary,
-    authorization::{Check, KindRules, require_subscribable},
+    authorization::{Check, KindRules, require_application, require_subscribable},
     lookup,
 };
 use tidegate_model::access::{Action, Permission};
-use tidegate_state::{EnvironmentId, Op, SubscriptionRecord, SubscriptionStatus, query};
+use tidegate_proto::admin::v1::CreateSubscriptionRequest;
+use tidegate_state::{
+    ApiId, EnvironmentId, Op, PlanId, StateReader, SubscriptionRecord, SubscriptionStatus, query,
+};
 
 use super::offer::{Terms, is_offered, terms_not_accepted};
 
@@ -21,6 +24,33 @@ impl KindRules for SubscriptionRules {
             _ => check.require_admin(),
         }
     }
+}
+
+/// Returns the API of a request that names only a plan, and checks what the method's rule checks of a named API.
+pub(super) fn api_of_request(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &EnvironmentId,
+    request: &CreateSubscriptionRequest,
+) -> Result<ApiId, AdminError> {
+    // The plan of a hidden API and a missing one fail alike.
+    let no_plan = || AdminError::not_found("plan", &request.plan);
+    lookup::check("plan", &request.plan)?;
+    let api = query::api_of_plan(state, environment, &PlanId::unchecked(&request.plan))?
+        .ok_or_else(no_plan)?
+        .value;
+    let provider = lookup::existing(require_subscribable(principal, environment, &api, &api.id))?
+        .ok_or_else(no_plan)?;
+    if !request.api_key.is_empty() {
+        provider.require(Permission::Subscription, Action::Create)?;
+    } else if !provider.allows(Permission::Subscription, Action::Create) {
+        let id = lookup::application(state, environment, &request.application)?
+            .value
+            .id;
+        require_application(principal, environment, &id, &request.application)?
+            .require(Permission::Subscription, Action::Create)?;
+    }
+    Ok(api.id)
 }
 
 /// The API's side decides everything. The application's side requests a subscription, manages

@@ -33,6 +33,7 @@ use super::{
     metadata::check_metadata,
     offer::Terms,
     render::{self, Names},
+    rights,
     rotate::{self, KeyInvalidation},
     search,
     webhook::{Submitted, signing_secret},
@@ -219,6 +220,15 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
         let metadata: BTreeMap<String, String> = body.metadata.drain().collect();
         check_metadata(&metadata)?;
         let environment = environment(&body.environment)?;
+        if body.api.is_empty() {
+            let (target, wanted) = (environment.clone(), body.clone());
+            let read = self
+                .store
+                .read_as(&call, move |state, principal, _revision| {
+                    rights::api_of_request(state, principal, &target, &wanted)
+                });
+            body.api = read.await?.into();
+        }
         let submitted =
             Submitted::take(&mut body.consumer_configuration, &self.keys, &environment)?;
         // A hash map encodes in arbitrary order, so hash the sorted pairs.
