@@ -24,7 +24,8 @@ pub struct WebhookRecord {
     /// The fencing token of the lease: reports with another one are ignored.
     #[prost(uint64, tag = "7")]
     pub epoch: u64,
-    /// When the subscription was accepted, in Unix milliseconds; 0 before that.
+    /// When the subscription was accepted, in Unix milliseconds; 0 before that. A migrated webhook has the time of its
+    /// first start, and `u64::MAX` before that.
     #[prost(uint64, tag = "8")]
     pub accepted_ms: u64,
     /// The start of a replay that the holder has not begun yet, in Unix milliseconds.

@@ -36,6 +36,7 @@ pub(super) const RULES: &[Rule] = &[
         name: "tidegate-migrate",
         workspace: &[
             "tidegate-check",
+            "tidegate-keystore",
             "tidegate-migration-item",
             "tidegate-model",
             "tidegate-net",

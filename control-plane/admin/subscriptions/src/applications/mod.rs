@@ -8,4 +8,5 @@ mod validate;
 pub use self::{
     kind::ApplicationType,
     service::{ApplicationService, render},
+    validate::validate,
 };

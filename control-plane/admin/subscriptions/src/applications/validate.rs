@@ -4,11 +4,8 @@ use tidegate_control_admin_core::{AdminError, bounded, bounded_name};
 use tidegate_model::{Violation, limits};
 use tidegate_state::ApplicationRecord;
 
-/// Maximum size of a PEM certificate.
-const CERTIFICATE_BYTES_MAX: usize = 64 * 1024;
-
 /// Fails with every violation of a record.
-pub(super) fn validate(record: &ApplicationRecord) -> Result<(), AdminError> {
+pub fn validate(record: &ApplicationRecord) -> Result<(), AdminError> {
     let mut violations = Vec::new();
     for checked in [
         bounded_name("name", &record.name, 1, limits::APPLICATION_NAME),
@@ -25,7 +22,7 @@ pub(super) fn validate(record: &ApplicationRecord) -> Result<(), AdminError> {
         }
     }
     let certificate = record.client_certificate.as_bytes();
-    let expected = if certificate.len() > CERTIFICATE_BYTES_MAX {
+    let expected = if certificate.len() > limits::CLIENT_CERTIFICATE_BYTES {
         Some("at most 64 KiB")
     } else if certificate.is_empty() || is_certificate(certificate) {
         None

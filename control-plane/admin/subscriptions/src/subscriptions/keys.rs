@@ -14,9 +14,9 @@ pub(super) const GRACE_MS: u64 = 2 * 3600 * 1000;
 /// Number of key characters shown as a hint.
 const HINT_CHARS: usize = 4;
 /// Allowed length of a custom key in characters.
-const CUSTOM_CHARS: std::ops::RangeInclusive<usize> = 8..=64;
+pub(super) const CUSTOM_CHARS: std::ops::RangeInclusive<usize> = 8..=64;
 /// Maximum number of keys per subscription. Invalid ones are dropped first.
-pub(super) const KEYS_MAX: usize = 64;
+pub(super) const KEYS_MAX: usize = tidegate_model::limits::SUBSCRIPTION_KEYS;
 
 /// Validates a custom key.
 pub(super) fn check_custom(key: &str) -> Result<(), AdminError> {

@@ -3,22 +3,18 @@
 use std::collections::BTreeMap;
 
 use tidegate_control_admin_core::{AdminError, bounded};
-
-/// Maximum number of metadata entries.
-const METADATA_MAX: usize = 25;
-/// Maximum length of a metadata key or value in characters.
-const METADATA_CHARS_MAX: usize = 1024;
+use tidegate_model::limits::{SUBSCRIPTION_METADATA, SUBSCRIPTION_METADATA_TEXT};
 
 pub(super) fn check_metadata(metadata: &BTreeMap<String, String>) -> Result<(), AdminError> {
-    if metadata.len() > METADATA_MAX {
+    if metadata.len() > SUBSCRIPTION_METADATA {
         return Err(AdminError::field(
             "metadata",
-            &format!("at most {METADATA_MAX} pairs"),
+            &format!("at most {SUBSCRIPTION_METADATA} pairs"),
         ));
     }
     for (key, value) in metadata {
-        bounded("metadata", key, 1, METADATA_CHARS_MAX)?;
-        bounded("metadata", value, 0, METADATA_CHARS_MAX)?;
+        bounded("metadata", key, 1, SUBSCRIPTION_METADATA_TEXT)?;
+        bounded("metadata", value, 0, SUBSCRIPTION_METADATA_TEXT)?;
     }
     Ok(())
 }

@@ -4,6 +4,7 @@ mod bulk;
 mod create;
 mod declare;
 mod desired;
+pub mod import;
 mod issue_index;
 mod issues;
 mod keys;
@@ -32,5 +33,5 @@ pub use self::{
 pub(crate) use self::{
     lifecycle::change,
     propagate::propagate_application,
-    webhook::{restart, signing_secret, since_ms},
+    webhook::{NEVER_STARTED, restart, signing_secret, since_ms, start},
 };

@@ -20,6 +20,8 @@ use tidegate_state::{
 
 const FIELD: &str = "consumer_configuration";
 const BYTES_MAX: usize = 256 * 1024;
+/// The `accepted_ms` of a migrated webhook until its first start. Another gateway delivers the messages until then.
+pub(crate) const NEVER_STARTED: u64 = u64::MAX;
 
 /// The `consumer_configuration` of a request.
 #[derive(Clone)]
@@ -119,6 +121,18 @@ pub(crate) fn restart(webhook: &mut WebhookRecord) {
     webhook.epoch += 1;
 }
 
+/// Starts a stopped webhook.
+pub(crate) fn start(webhook: &mut WebhookRecord) {
+    if std::mem::take(&mut webhook.is_stopped) {
+        restart(webhook);
+    }
+    if webhook.accepted_ms == NEVER_STARTED {
+        // The write replaces it with the current time.
+        webhook.accepted_ms = 0;
+        webhook.start_position.clear();
+    }
+}
+
 /// Derives a signing secret, which is the same when the call is retried.
 pub(crate) fn signing_secret(mint: &SecretDeriver, seed: &str) -> Result<String, AdminError> {
     let random = mint.secret("signing-secret", seed)?;
@@ -195,5 +209,23 @@ pub(super) fn render(webhook: &WebhookRecord) -> Webhook {
         edge_id: webhook.edge_id.clone(),
         lease_epoch: webhook.epoch,
         failure_position: webhook.failure_position.clone(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_migrated_webhook_skips_the_messages_before_its_start() {
+        for (accepted_ms, expected) in [(5, 5), (NEVER_STARTED, 0)] {
+            let mut webhook = WebhookRecord {
+                accepted_ms,
+                is_stopped: true,
+                ..WebhookRecord::default()
+            };
+            start(&mut webhook);
+            assert_eq!((webhook.accepted_ms, webhook.is_stopped), (expected, false));
+        }
     }
 }

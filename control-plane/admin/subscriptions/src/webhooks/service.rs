@@ -27,7 +27,8 @@ use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
 use crate::subscriptions::{
-    SubscriptionService, change, restart, signing_secret, since_ms, status_name,
+    NEVER_STARTED, SubscriptionService, change, restart, signing_secret, since_ms, start,
+    status_name,
 };
 
 const DAY_SECONDS: u32 = 86_400;
@@ -157,9 +158,7 @@ impl webhook_service_server::WebhookService for WebhookService {
             request,
             ("StartWebhook", level::WEBHOOK_POSITIONS),
             |webhook| {
-                if std::mem::take(&mut webhook.is_stopped) {
-                    restart(webhook);
-                }
+                start(webhook);
                 Ok(())
             },
         )
@@ -180,6 +179,12 @@ impl webhook_service_server::WebhookService for WebhookService {
             move |state, record, webhook| {
                 if webhook.accepted_ms == 0 {
                     return Err(wrong_state(status_name(record.status())));
+                }
+                if webhook.accepted_ms == NEVER_STARTED && from_ms.is_none() {
+                    return Err(AdminError::field(
+                        "from_ms",
+                        "a time: the webhook has never been started",
+                    ));
                 }
                 let api = lookup::live_object(state, &target, &record.api_id)?;
                 let outline = Outline::of_field(api.as_ref().map(|api| &api.definition));

@@ -1,0 +1,136 @@
+//! Stores applications.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, resource};
+use tidegate_control_admin_subscriptions::applications::{ApplicationType, validate};
+use tidegate_migration_item::{ApplicationBody, Body, Item};
+use tidegate_model::Violation;
+use tidegate_state::{ApplicationId, ApplicationRecord, Collection as _, ResourceKind, query};
+
+use crate::importer::{Context, Importer};
+
+/// The importer of applications.
+pub(crate) struct Applications;
+
+/// The digests of the credentials that came from Gravitee. Others were set here.
+#[derive(Default, Serialize, Deserialize)]
+struct Memo {
+    client_id: String,
+    client_certificate: String,
+}
+
+impl Importer for Applications {
+    fn local_id(&self, item: &Item) -> String {
+        item.key.id.clone()
+    }
+
+    fn observe(&self, cx: &mut Context<'_>, id: &str) -> Result<Option<Value>, AdminError> {
+        let stored = query::application(&cx.after, cx.environment, &ApplicationId::unchecked(id))?;
+        let revision = stored.as_ref().map_or(0, |stored| stored.revision);
+        cx.write
+            .require_revision(ResourceKind::Application, cx.environment, id, revision);
+        let record = stored.map(|stored| stored.value);
+        Ok(record.map(|it| json!([it.name, it.description, it.client_id, it.client_certificate])))
+    }
+
+    fn put(&self, cx: &mut Context<'_>, item: &Item, _step: u32) -> Result<(), AdminError> {
+        let (id, body) = (item.key.id.as_str(), body(item)?);
+        let mut record = ApplicationRecord {
+            id: ApplicationId::parse(id)
+                .map_err(|error| Violation::new("id", id, error.to_string()))?,
+            name: item.name.clone(),
+            description: body.description.clone(),
+            client_id: body.client_id.clone(),
+            client_certificate: body.client_certificate.clone(),
+        };
+        validate(&record)?;
+        if !record.client_id.is_empty()
+            && let Some(holder) =
+                tidegate_state::Applications.by_key(&cx.after, cx.environment, &record.client_id)?
+            && holder.value.id != record.id
+        {
+            let message = format!(
+                "application {:?} has the same client ID, so it is left out; change one of the two",
+                holder.value.name
+            );
+            cx.needs_work("client-id-taken", "client_id", message);
+            record.client_id.clear();
+        }
+        cx.memo = json!(Memo {
+            client_id: digest(&body.client_id),
+            client_certificate: digest(&body.client_certificate),
+        });
+        store(cx, &record)
+    }
+
+    fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError> {
+        let (body, memo) = (body(item)?, Memo::deserialize(&cx.memo).unwrap_or_default());
+        let mut record = lookup::application(&cx.after, cx.environment, id)?.value;
+        for (stored, migrated, wanted) in [
+            (&mut record.client_id, memo.client_id, &body.client_id),
+            (
+                &mut record.client_certificate,
+                memo.client_certificate,
+                &body.client_certificate,
+            ),
+        ] {
+            if *stored != *wanted && digest(stored) == migrated {
+                stored.clear();
+            }
+        }
+        store(cx, &record)
+    }
+
+    fn close(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        let mut record = lookup::application(&cx.after, cx.environment, id)?.value;
+        record.client_id.clear();
+        record.client_certificate.clear();
+        store(cx, &record)
+    }
+
+    fn remove(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        let stored = lookup::application(&cx.after, cx.environment, id)?;
+        let mut write = PreparedWrite::default();
+        resource::delete(
+            &cx.after,
+            &mut write,
+            cx.environment,
+            ApplicationType,
+            &stored,
+        )?;
+        cx.merge(write)
+    }
+}
+
+/// Writes an application if it is new or has changed.
+fn store(cx: &mut Context<'_>, record: &ApplicationRecord) -> Result<(), AdminError> {
+    let stored = query::application(&cx.after, cx.environment, &record.id)?;
+    if stored
+        .as_ref()
+        .is_some_and(|stored| stored.value == *record)
+    {
+        return Ok(());
+    }
+    let mut write = PreparedWrite::default();
+    resource::put(
+        &cx.after,
+        &mut write,
+        cx.environment,
+        ApplicationType,
+        stored.as_ref(),
+        record,
+    )?;
+    cx.merge(write)
+}
+
+fn digest(credential: &str) -> String {
+    blake3::hash(credential.as_bytes()).to_string()
+}
+
+fn body(item: &Item) -> Result<&ApplicationBody, AdminError> {
+    match &item.body {
+        Body::Application(body) => Ok(body),
+        _ => Err(AdminError::field("item.body", "an application")),
+    }
+}
