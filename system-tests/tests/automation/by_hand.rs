@@ -6,7 +6,7 @@ use tidegate_testkit::{System, Upstream};
 
 use super::{
     client::{Automation, await_status},
-    specifications::{KEY, api, application, policy_group, subscription},
+    specifications::{KEY, api, application, dictionary, policy_group, subscription},
 };
 use crate::{definitions::TIDEGATE, rest::client::Rest};
 
@@ -45,6 +45,24 @@ fn roles_closed_plans_and_withdrawals_show_as_drift() -> anyhow::Result<()> {
         client.get("/groups/devs")?["members"][0]["roles"]["API"],
         "OWNER"
     );
+
+    client.put("/dictionaries", &dictionary())?;
+    let edited = "apiVersion: tidegate/v1\nkind: Dictionary\nmetadata: {name: Sites, id: sites}\n\
+                  spec: {key: sites, type: manual, properties: {home: south}}";
+    system.ok(&[
+        "apply",
+        "--deploy",
+        "-f",
+        &system.write("live.yaml", edited)?,
+    ])?;
+    let draft = system.write("draft.yaml", &edited.replace("south", "north"))?;
+    system.ok(&["apply", "-f", &draft])?;
+    assert_eq!(
+        client.get("/dictionaries/sites")?["name"],
+        "Sites (not deployed)"
+    );
+    client.put("/dictionaries", &dictionary())?;
+    assert_eq!(client.get("/dictionaries/sites")?["name"], "Sites");
 
     let mut group = policy_group();
     client.put("/shared-policy-groups", &group)?;
@@ -103,5 +121,14 @@ fn owner_accepts_a_request_and_keeps_a_renewal() -> anyhow::Result<()> {
         );
         assert_eq!(keys()?, renewed);
     }
-    Ok(())
+
+    let mut unlisted = subscription(KEY);
+    unlisted["apiKeys"] = json!([]);
+    owner.put(PATH, &unlisted)?;
+    await_status(&system, KEY, 401)?;
+    owner.put(PATH, &subscription(KEY))?;
+    assert!(renewed[0]["expiresAt"].is_string());
+    assert_eq!(keys()?[1]["expiresAt"], renewed[0]["expiresAt"]);
+    owner.expect("DELETE", &format!("{PATH}/till-shop"), 204)?;
+    owner.call("PUT", PATH, &subscription(KEY), 400).map(drop)
 }

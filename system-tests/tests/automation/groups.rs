@@ -32,6 +32,9 @@ fn grants_follow_the_groups_of_the_environment() -> anyhow::Result<()> {
     api["groups"] = json!(["Team X"]);
     admin.put("/apis", &api)?;
     bob.get("/apis/shop")?;
+    let mut mixed = group("Team X", "OWNER");
+    mixed["members"] = json!([mixed["members"][0], {"sourceId": "ann"}]);
+    admin.call("PUT", "/groups", &mixed, 400)?;
     admin.put("/groups", &group("Renamed", "USER"))?;
     bob.expect("DELETE", "/apis/shop", 403)?;
 

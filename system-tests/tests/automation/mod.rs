@@ -5,5 +5,6 @@ mod client;
 mod groups;
 mod lifecycle;
 mod operator;
+mod owners;
 mod rules;
 mod specifications;

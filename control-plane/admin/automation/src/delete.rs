@@ -2,10 +2,10 @@
 
 use tidegate_control_access::Principal;
 use tidegate_control_admin_apis::assets::Assets;
+use tidegate_control_admin_apply::service::FileService;
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
     managers::Manager,
-    registry::Registry,
     resource::{self, plain::Plain},
 };
 use tidegate_control_admin_identity::users::Groups;
@@ -14,13 +14,15 @@ use tidegate_state::{ResourceKind, StateReader, op::DeleteApi};
 
 use crate::{
     object::{Object, ObjectRef},
-    rights, subscription,
+    rights,
+    submission::Submission,
+    subscription,
 };
 
 pub(crate) fn prepare(
     state: &dyn StateReader,
     principal: &Principal<'_>,
-    registry: Registry,
+    files: &FileService,
     named: &ObjectRef,
     manager: Manager,
 ) -> Result<PreparedWrite, AdminError> {
@@ -29,7 +31,7 @@ pub(crate) fn prepare(
         rights::visible(state, principal, named)?,
     );
     if object.is_closed() {
-        rights::require_update(state, principal, registry, named, &object)?;
+        rights::require_update(state, principal, files.store.registry(), named, &object)?;
     }
     rights::require_manager(state, named, &object, manager)?;
     let mut write = PreparedWrite::default();
@@ -53,7 +55,14 @@ pub(crate) fn prepare(
         Object::Group(stored) => {
             resource::delete(state, &mut write, environment, Plain(&Groups), stored)?
         }
-        Object::Subscription(stored) => write = subscription::retire(state, environment, stored)?,
+        Object::Subscription(stored) => {
+            let key = files.keys.key(environment)?;
+            let mut last =
+                Submission::read(state, &key, environment, named.kind.kind(), object.id())?;
+            // The specification is deleted too, so a successor would give these keys no expiry.
+            let expiring = last.applied.key_expiries().remember(&stored.value);
+            write = subscription::retire(state, environment, stored, &expiring)?;
+        }
     }
     Ok(write)
 }

@@ -3,6 +3,7 @@
 
 use serde_json::Value;
 use tidegate_control_access::decode;
+use tidegate_control_admin_apis::assets::awaits_deployment;
 use tidegate_control_admin_core::{AdminError, definition::text, lookup, managers};
 use tidegate_model::{
     AssetKind, Kind, access::default_api_role, deployed_part::deployed_part, lenient::Lenient as _,
@@ -30,16 +31,23 @@ pub(crate) fn show(
             show_closed_plans(observed, specification);
             show_state(state, environment, &api.value, specification)?
         }
-        Object::Asset(AssetKind::SharedPolicyGroup, group)
-            if !group.value.is_deployed && is_managed(Kind::SharedPolicyGroup)? =>
+        // A dictionary that is withdrawn has `deployed: false`.
+        Object::Asset(kind, asset)
+            if (asset.value.is_deployed || *kind == AssetKind::SharedPolicyGroup)
+                && is_managed(kind.kind())?
+                && awaits_deployment(state, environment, *kind, &asset.value)? =>
         {
             // Empty `steps` would remove the policies if a client wrote this response back.
             set(
                 specification,
                 "name",
-                format!("{} (not deployed)", group.value.name),
+                format!("{} (not deployed)", asset.value.name),
             );
-            Some("the shared policy group is not deployed".to_owned())
+            let warning = match asset.value.is_deployed {
+                true => "the draft is not deployed: edges run another version",
+                false => "the shared policy group is not deployed",
+            };
+            Some(warning.to_owned())
         }
         Object::Group(group) if is_managed(Kind::UserGroup)? => {
             show_role(&default_api_role(&decode(&group.value)?), specification)

@@ -2,12 +2,7 @@
 
 use serde_json::Value;
 use tidegate_control_access::{GROUPS, Membership, Principal};
-use tidegate_control_admin_core::{
-    AdminError, DraftSummary,
-    definition::text,
-    lookup,
-    managers::{self, Manager},
-};
+use tidegate_control_admin_core::{AdminError, DraftSummary, definition::text, lookup, managers};
 use tidegate_control_admin_identity::members::require_listable;
 use tidegate_control_admin_portal::pages;
 use tidegate_model::{
@@ -15,7 +10,7 @@ use tidegate_model::{
     access::{Action, Permission},
     timestamp::to_manifest_text,
 };
-use tidegate_proto::admin::v1::Specification;
+use tidegate_proto::admin::v1::{GetManagerResponse, Specification};
 use tidegate_sealing::SealingKey;
 use tidegate_state::{EnvironmentId, StateReader};
 
@@ -126,7 +121,7 @@ pub(crate) fn manager(
     environment: &EnvironmentId,
     kind: ObjectKind,
     name: &str,
-) -> Result<Option<Manager>, AdminError> {
+) -> Result<GetManagerResponse, AdminError> {
     let found = match kind {
         ObjectKind::Api => lookup::api(state, environment, name).map(Object::Api),
         ObjectKind::Application => {
@@ -147,10 +142,18 @@ pub(crate) fn manager(
             lookup::subscription(state, environment, name).map(Object::Subscription)
         }
     };
-    match lookup::existing(found)? {
-        Some(object) if rights::is_visible(state, principal, environment, &object)? => {
-            managers::of(state, environment, kind.kind(), object.id())
+    let mut response = GetManagerResponse::default();
+    if let Some(object) = lookup::existing(found)?
+        && rights::is_visible(state, principal, environment, &object)?
+    {
+        let (kind, id) = (kind.kind(), object.id());
+        match managers::of(state, environment, kind, id)? {
+            Some(client) => response.managed_by = client.to_string(),
+            None => {
+                response.applied_by =
+                    rights::manager_name(state, environment, kind, id)?.unwrap_or_default()
+            }
         }
-        _ => Ok(None),
     }
+    Ok(response)
 }

@@ -21,6 +21,7 @@ mod json;
 mod members;
 mod object;
 mod observe;
+mod owner;
 mod pages;
 mod put;
 mod rights;

@@ -1,28 +1,32 @@
-//! The `members` and `groups` of a specification. Memberships that no specification has listed are left alone.
+//! The `members`, `groups` and `primaryOwner` of a specification. Memberships that no specification has listed are left alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use tidegate_control_access::{Member, Membership, Principal, Target, User};
+use tidegate_control_access::{Member, Membership, Principal, Target};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, definition::text};
 use tidegate_control_admin_identity::members;
 use tidegate_model::{
     Notice, NoticeCode,
-    access::{
-        MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, USER, check_access_name, default_api_role,
-    },
+    access::{OWNER, PRIMARY_OWNER, USER, default_api_role},
 };
-use tidegate_state::{EnvironmentId, StateReader, UserId};
+use tidegate_state::{EnvironmentId, StateReader};
 
 use crate::{
     groups::GroupResolver,
-    json::{items, set},
+    json::{is_unset, items, set, take},
     object::Object,
+    owner,
 };
 
 const FIELDS: [&str; 2] = ["members", "groups"];
 /// Maximum number of entries in each of the lists.
 const ENTRIES_MAX: usize = 500;
+const UNKNOWN: &str =
+    "not applied, because it names no user, or no single group of this environment";
+
+/// The roles of each member that a specification lists.
+type Listed = BTreeMap<Member, BTreeSet<String>>;
 
 /// The members of one object.
 pub(crate) struct Members<'a> {
@@ -50,7 +54,7 @@ impl<'a> Members<'a> {
     }
 
     /// Prepares granting what `specification` lists, and removing the rest of `granted`, which it then updates.
-    /// `creator` is about to become the primary owner.
+    /// `creator` is about to become the primary owner, unless the specification names one.
     pub(crate) fn prepare(
         &self,
         principal: &Principal<'_>,
@@ -58,33 +62,11 @@ impl<'a> Members<'a> {
         (granted, specification): (&mut BTreeSet<Member>, &Value),
         notices: &mut Vec<Notice>,
     ) -> Result<PreparedWrite, AdminError> {
-        let mut listed = BTreeMap::<Member, BTreeSet<String>>::new();
-        for field in FIELDS {
-            if items(specification, field).len() > ENTRIES_MAX {
-                return Err(AdminError::field(
-                    field,
-                    &format!("at most {ENTRIES_MAX} entries"),
-                ));
-            }
-            for (index, entry) in items(specification, field).iter().enumerate() {
-                let path = format!("{field}[{index}]");
-                let Some((member, role)) = self.resolve(entry)? else {
-                    notices.push(Notice::new(
-                        NoticeCode::UnknownMember,
-                        path,
-                        "not applied, because it names no user, or no single group of this environment",
-                    ));
-                    continue;
-                };
-                let role = self
-                    .target
-                    .scope()
-                    .map(|scope| members::grantable_role(self.state, scope, &path, &role));
-                listed.entry(member).or_default().extend(role.transpose()?);
-            }
-        }
+        let mut listed = self.listed(specification, notices)?;
+        let declared = self.declared_owner(specification, notices)?;
         let mut write = PreparedWrite::default();
-        let previous = std::mem::replace(granted, listed.keys().cloned().collect());
+        let previous =
+            std::mem::replace(granted, listed.keys().chain(&declared).cloned().collect());
         for member in previous.difference(granted) {
             if let Some(stored) = self
                 .stored(member)?
@@ -92,6 +74,10 @@ impl<'a> Members<'a> {
             {
                 members::delete(self.state, &mut write, &stored)?;
             }
+        }
+        if let Some(next) = declared {
+            listed.remove(&next);
+            write.append(self.transfer(principal, creator, next, &listed, &previous)?);
         }
         for (member, roles) in listed {
             if creator != Some(&member) && !self.holds(&member, &roles)? {
@@ -105,8 +91,108 @@ impl<'a> Members<'a> {
         Ok(write)
     }
 
-    /// Removes the entries of a specification that do not hold, and that another write would apply.
+    /// Prepares making `next` the primary owner. The former one gets its listed roles, or else `OWNER`. It is removed if
+    /// only the `previous` specification has named it, unless the caller would lose its rights with it.
+    fn transfer(
+        &self,
+        principal: &Principal<'_>,
+        creator: Option<&Member>,
+        next: Member,
+        listed: &Listed,
+        previous: &BTreeSet<Member>,
+    ) -> Result<PreparedWrite, AdminError> {
+        let mut write = PreparedWrite::default();
+        let created =
+            creator.map(|it| Membership::new(self.target.clone(), it.clone(), [PRIMARY_OWNER]));
+        // First, because only one membership at a time can have the owner's key.
+        if let Some(former) = self.stored_owner()?.or(created) {
+            if former.member == next {
+                return Ok(write);
+            }
+            let roles = listed.get(&former.member).cloned();
+            if roles.is_none() && previous.contains(&former.member) && !principal.is(&former.member)
+            {
+                members::delete(self.state, &mut write, &former)?;
+            } else {
+                let roles = roles.unwrap_or_else(|| BTreeSet::from([OWNER.to_owned()]));
+                let mut demoted = members::granted(principal, &self.target, former.member, roles)?;
+                demoted.confined_by.extend(former.confined_by);
+                members::store(self.state, &mut write, &demoted)?;
+            }
+        }
+        let ownership = members::ownership(self.state, principal, &self.target, next)?;
+        members::store(self.state, &mut write, &ownership)?;
+        Ok(write)
+    }
+
+    fn listed(
+        &self,
+        specification: &Value,
+        notices: &mut Vec<Notice>,
+    ) -> Result<Listed, AdminError> {
+        let mut listed = Listed::new();
+        for field in FIELDS {
+            if items(specification, field).len() > ENTRIES_MAX {
+                return Err(AdminError::field(
+                    field,
+                    &format!("at most {ENTRIES_MAX} entries"),
+                ));
+            }
+            for (index, entry) in items(specification, field).iter().enumerate() {
+                let path = format!("{field}[{index}]");
+                let Some((member, role)) = self.resolve(entry)? else {
+                    notices.push(Notice::new(NoticeCode::UnknownMember, path, UNKNOWN));
+                    continue;
+                };
+                let role = self
+                    .target
+                    .scope()
+                    .map(|scope| members::grantable_role(self.state, scope, &path, &role));
+                listed.entry(member).or_default().extend(role.transpose()?);
+            }
+        }
+        Ok(listed)
+    }
+
+    /// Returns the existing user or group that `primaryOwner` names.
+    fn declared_owner(
+        &self,
+        specification: &Value,
+        notices: &mut Vec<Notice>,
+    ) -> Result<Option<Member>, AdminError> {
+        let declared = specification.get(owner::FIELD);
+        let Some(declared) = declared.filter(|it| !is_unset(it) && self.target.is_owned()) else {
+            return Ok(None);
+        };
+        let found = owner::resolve(self.state, &self.groups, declared)?;
+        if found.is_none() {
+            notices.push(Notice::new(
+                NoticeCode::UnknownMember,
+                owner::FIELD,
+                UNKNOWN,
+            ));
+        }
+        Ok(found)
+    }
+
+    fn stored_owner(&self) -> Result<Option<Membership>, AdminError> {
+        Ok(Membership::primary_owner(self.state, &self.target)?.map(|(stored, _)| stored))
+    }
+
+    /// Removes the entries of a specification that do not hold, and that another write would apply. Shows the actual
+    /// primary owner in place of such a one.
     pub(crate) fn retain_granted(&self, specification: &mut Value) -> Result<(), AdminError> {
+        if let Some(declared) = self.declared_owner(specification, &mut Vec::new())? {
+            let actual = self.stored_owner()?.map(|it| it.member);
+            if actual.as_ref() != Some(&declared) {
+                take(specification, owner::FIELD);
+                set(
+                    specification,
+                    owner::FIELD,
+                    actual.as_ref().map(owner::render),
+                );
+            }
+        }
         for field in FIELDS {
             let entries = items(specification, field);
             let resolved = entries
@@ -145,7 +231,6 @@ impl<'a> Members<'a> {
 
     /// Returns who an entry names, with their role; `None` if they do not exist.
     fn resolve(&self, entry: &Value) -> Result<Option<(Member, String)>, AdminError> {
-        let is_name = |name: &String| check_access_name("", name, MEMBER_NAME_BYTES_MAX).is_ok();
         // Groups do not contain groups.
         if let Some(reference) = entry.as_str().filter(|_| self.target.scope().is_some()) {
             return Ok(self.groups.find(reference)?.map(|(id, group)| {
@@ -156,10 +241,7 @@ impl<'a> Members<'a> {
                 (Member::Group(id), role)
             }));
         }
-        let Some(name) = text(entry, "sourceId")
-            .map(str::to_lowercase)
-            .filter(is_name)
-        else {
+        let Some(name) = text(entry, "sourceId") else {
             return Ok(None);
         };
         let role = text(entry, "role").unwrap_or(USER).to_uppercase();
@@ -168,7 +250,6 @@ impl<'a> Members<'a> {
         } else {
             role
         };
-        Ok(User::get(self.state, &UserId::unchecked(&name))?
-            .map(|_| (Member::User(UserId::unchecked(name)), role)))
+        Ok(owner::find_user(self.state, name)?.map(|user| (user, role)))
     }
 }

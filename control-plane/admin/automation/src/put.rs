@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use prost::Message as _;
 use serde_json::Value;
-use tidegate_control_access::{Member, Principal};
+use tidegate_control_access::{Member, Principal, decode};
 use tidegate_control_admin_apis::assets::Assets;
 use tidegate_control_admin_apply::{apply, service::FileService};
 use tidegate_control_admin_core::{
@@ -13,12 +13,12 @@ use tidegate_control_admin_core::{
     render, resource,
 };
 use tidegate_control_admin_subscriptions::subscriptions::Desired;
-use tidegate_model::{Kind, Notice, NoticeCode};
+use tidegate_model::{Kind, Notice, NoticeCode, access::default_api_role};
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, SourceDocument};
 use tidegate_state::{Overlay, StateReader, UserId, op::WithdrawAsset};
 
 use crate::{
-    convert::{Converted, to_manifest},
+    convert::{Converted, group::check_role_kept, to_manifest},
     group_role,
     groups::GroupResolver,
     members::Members,
@@ -74,7 +74,7 @@ impl Put {
                     principal,
                     (named, stored.as_ref()),
                     (&self.specification, desired),
-                    &mut applied.key_expiries,
+                    &mut applied.key_expiries(),
                 )?;
                 let object = Object::Subscription(lookup::subscription(&after, environment, &id)?);
                 let result = ApplyResult {
@@ -161,6 +161,12 @@ impl Put {
         let spec = &mut converted.manifest["spec"];
         if named.kind.kind() == Kind::Api {
             GroupResolver::new(state, &named.environment).resolve_excluded(spec)?;
+        }
+        if let Some(Object::Group(group)) = stored {
+            check_role_kept(
+                &self.specification,
+                &default_api_role(&decode(&group.value)?),
+            )?;
         }
         if deployment == Deployment::AwaitsReview {
             // Starting it now would serve its previous deployment.

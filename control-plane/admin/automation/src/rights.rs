@@ -1,6 +1,7 @@
 //! Who may read and replace a specification. The write rules check the changes of the object itself.
 
 use tidegate_control_access::{AccessError, Principal, Target};
+use tidegate_control_admin_apply::apply::recorded_manager;
 use tidegate_control_admin_core::{
     AdminError,
     asset_kinds::stored_kind,
@@ -94,6 +95,19 @@ pub(crate) fn require_update(
     is_allowed.then_some(()).ok_or_else(denied)
 }
 
+/// Returns the client that manages an object, or the name of `apply --managed-by`.
+pub(crate) fn manager_name(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    kind: Kind,
+    id: &str,
+) -> Result<Option<String>, AdminError> {
+    match managers::name_of(state, environment, kind, id)? {
+        None => recorded_manager(state, environment, kind, id),
+        name => Ok(name),
+    }
+}
+
 /// Rejects a write to an object of another manager. An unnamed client may replace, and be replaced by, a named one.
 pub(crate) fn require_manager(
     state: &dyn StateReader,
@@ -102,17 +116,19 @@ pub(crate) fn require_manager(
     manager: Manager,
 ) -> Result<(), AdminError> {
     let kind = named.kind.kind();
-    let Some(name) = managers::name_of(state, &named.environment, kind, object.id())? else {
+    let Some(name) = manager_name(state, &named.environment, kind, object.id())? else {
         return Ok(());
     };
-    let remedy = match name.parse::<Manager>() {
-        Ok(current)
-            if current == manager || [current, manager].contains(&Manager::AutomationApi) =>
-        {
-            return Ok(());
-        }
-        Ok(_) => "PUT it once with another client, such as curl",
-        Err(_applied) => "set its `managedBy` to \"\" with `tidegate edit`",
+    let current = name.parse::<Manager>().ok();
+    // These two kinds have no `managedBy` to edit.
+    let remedy = if current.is_none() && !matches!(kind, Kind::Application | Kind::Subscription) {
+        "set its `managedBy` to \"\" with `tidegate edit`"
+    } else if current == Some(manager)
+        || [current, Some(manager)].contains(&Some(Manager::AutomationApi))
+    {
+        return Ok(());
+    } else {
+        "PUT it once with another client, such as curl"
     };
     let message = format!(
         "{kind} {:?} is managed by {name}; to take it over, {remedy}",

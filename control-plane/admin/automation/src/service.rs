@@ -232,9 +232,9 @@ impl automation_service_server::AutomationService for AutomationService {
         let (call, body) = WriteCall::accept(request, "DeleteSpecification")?;
         let named = ObjectRef::parse(&body.environment, &body.kind, &body.hrid, &body.api_hrid)?;
         let manager = parse_manager(&body.managed_by)?;
-        let (target, registry) = (named.clone(), self.files.store.registry());
+        let (target, files) = (named.clone(), Arc::clone(&self.files));
         self.write(&call, &named, body.dry_run, move |state, principal| {
-            delete::prepare(state, principal, registry, &target, manager)
+            delete::prepare(state, principal, &files, &target, manager)
         })
         .await?;
         Ok(Response::new(DeleteSpecificationResponse {}))
@@ -255,10 +255,6 @@ impl automation_service_server::AutomationService for AutomationService {
             .read_as(&call, move |state, principal, _revision| {
                 get::manager(state, principal, &environment, kind, &body.object)
             });
-        let managed_by = read
-            .await?
-            .map(|manager| manager.to_string())
-            .unwrap_or_default();
-        Ok(Response::new(GetManagerResponse { managed_by }))
+        Ok(Response::new(read.await?))
     }
 }

@@ -34,7 +34,18 @@ pub(crate) struct Submission {
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Applied {
     pub members: BTreeSet<Member>,
-    pub key_expiries: KeyExpiries,
+    key_expiries: BTreeMap<String, u64>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    unlisted_key_expiries: BTreeMap<String, u64>,
+}
+
+impl Applied {
+    pub(crate) fn key_expiries(&mut self) -> KeyExpiries<'_> {
+        KeyExpiries {
+            declared: &mut self.key_expiries,
+            unlisted: &mut self.unlisted_key_expiries,
+        }
+    }
 }
 
 impl Submission {

@@ -132,7 +132,7 @@ pub(crate) fn prepare(
     principal: &Principal<'_>,
     (named, stored): (&ObjectRef, Option<&Object>),
     (specification, desired): (&Value, &Desired),
-    expiries: &mut KeyExpiries,
+    expiries: &mut KeyExpiries<'_>,
 ) -> Result<(SubscriptionId, Vec<Notice>), AdminError> {
     let environment = &named.environment;
     let api = subscribable_api(after, principal, named)?;
@@ -166,7 +166,8 @@ pub(crate) fn prepare(
         }
         closed => {
             if let Some(Object::Subscription(closed)) = closed {
-                let retired = retire(after, environment, closed)?;
+                expiries.remember(&closed.value);
+                let retired = retire(after, environment, closed, &[])?;
                 dry_run::merge(after, write, retired)?;
             }
             let (id, created) = desired.create(after, environment, plan, is_provider)?;
@@ -206,13 +207,14 @@ fn find_plan<'s>(
     plan.ok_or_else(|| AdminError::not_found("plan", hrid))
 }
 
-/// Prepares closing a subscription, and frees its `hrid`.
+/// Prepares closing a subscription, and frees its `hrid`. The keys with the `expiring` hashes cannot be listed again.
 pub(crate) fn retire(
     state: &dyn StateReader,
     environment: &EnvironmentId,
     stored: &Resource<SubscriptionRecord>,
+    expiring: &[String],
 ) -> Result<PreparedWrite, AdminError> {
-    let mut write = subscriptions::retire(state, environment, stored)?;
+    let mut write = subscriptions::retire(state, environment, stored, expiring)?;
     let id = specification_id(Kind::Subscription, &stored.value.id);
     if let Some(specification) = SPECIFICATIONS.get(state, environment, &id)? {
         write.preconditions.push(SPECIFICATIONS.precondition(

@@ -34,7 +34,8 @@ pub(super) fn of_put(caller: &Caller) -> &'static str {
     }
 }
 
-/// Keeps older operators, which delete through the management API, from deleting an object of Terraform.
+/// Keeps older operators, which delete through the management API, from deleting an object of Terraform or of
+/// `apply --managed-by`.
 pub(crate) async fn check_deletion(caller: &Caller, kind: Kind, id: &str) -> Result<(), Problem> {
     if by_user_agent(caller) != OPERATOR {
         return Ok(());
@@ -44,12 +45,13 @@ pub(crate) async fn check_deletion(caller: &Caller, kind: Kind, id: &str) -> Res
         kind: kind.name().to_owned(),
         object: id.to_owned(),
     };
-    let found = caller.automation().get_manager(request).await?;
-    if found.get_ref().managed_by != TERRAFORM {
+    let found = caller.automation().get_manager(request).await?.into_inner();
+    let mut managers = [found.managed_by, found.applied_by].into_iter();
+    let Some(manager) = managers.find(|it| !["", OPERATOR, OTHER].contains(&it.as_str())) else {
         return Ok(());
-    }
+    };
     let message = format!(
-        "{kind} {id:?} is managed by {TERRAFORM}; delete it there, or with `tidegate delete`"
+        "{kind} {id:?} is managed by {manager}; delete it there, or with `tidegate delete`"
     );
     Err(Problem::new(
         ErrorKind::FailedPrecondition,

@@ -27,6 +27,7 @@ impl Batch<'_> {
         let Some(applied) = self.add_resource(index, source, ApplicationType, document)? else {
             return Ok(());
         };
+        self.record_manager(&applied.prepared.record.id)?;
         // A generated ID means that very application. One that a person has chosen is as easy to guess as a name.
         if document.id.as_deref().is_some_and(mint::is_generated_id) {
             return Ok(());
@@ -55,6 +56,28 @@ impl Batch<'_> {
         let owners = [Target::application(environment, &record.id)];
         let write = applied_by(record, user).store(self.state, environment, &owners)?;
         self.write.append(write);
+        Ok(())
+    }
+
+    /// Records the request's manager for an application that the caller creates or may change.
+    fn record_manager(&mut self, id: &ApplicationId) -> Result<(), AdminError> {
+        let (environment, manager) = (&self.parsed.environment, &self.parsed.managed_by);
+        if manager.is_empty() {
+            return Ok(());
+        }
+        let target = Target::application(environment, id);
+        if query::application(self.state, environment, id)?.is_none()
+            || self
+                .principal
+                .may(&target, Permission::Definition, Action::Update)?
+        {
+            let applied = AppliedManifest::ManagedApplication {
+                id: id.to_string(),
+                manager: manager.clone(),
+            };
+            self.write
+                .append(applied.store(self.state, environment, &[target])?);
+        }
         Ok(())
     }
 

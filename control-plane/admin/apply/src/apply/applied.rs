@@ -26,6 +26,8 @@ pub(super) enum AppliedManifest {
         /// Who has applied it; `None` for an administrator.
         user: Option<String>,
     },
+    /// It has one manager, however many users apply it.
+    ManagedApplication { id: String, manager: String },
     Subscription {
         id: String,
         /// The name of the manifest.
@@ -34,13 +36,36 @@ pub(super) enum AppliedManifest {
     },
 }
 
+fn manager_record_id(kind: Kind, id: &str) -> String {
+    mint::resource_id(&format!("applied {}", kind.name()), id)
+}
+
+/// Returns the `--managed-by` with which an application or a subscription was last applied.
+pub fn recorded_manager(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    kind: Kind,
+    id: &str,
+) -> Result<Option<String>, AdminError> {
+    let Some(stored) = APPLIED_MANIFESTS.get(state, environment, &manager_record_id(kind, id))?
+    else {
+        return Ok(None);
+    };
+    Ok(match decode::<AppliedManifest>(&stored.value)? {
+        AppliedManifest::ManagedApplication { manager, .. }
+        | AppliedManifest::Subscription { manager, .. } => Some(manager),
+        AppliedManifest::Application { .. } => None,
+    })
+}
+
 impl AppliedManifest {
     fn document_id(&self) -> String {
         match self {
             Self::Application { id, user, .. } => {
                 mint::resource_id("applied application", &json!([id, user]).to_string())
             }
-            Self::Subscription { id, .. } => mint::resource_id("applied subscription", id),
+            Self::ManagedApplication { id, .. } => manager_record_id(Kind::Application, id),
+            Self::Subscription { id, .. } => manager_record_id(Kind::Subscription, id),
         }
     }
 

@@ -38,6 +38,7 @@ mod terms;
 pub(crate) mod test_kinds;
 
 pub use self::{
+    applied::recorded_manager,
     batch::prepare,
     request::{DiffOptions, parse},
     resources::Pending,

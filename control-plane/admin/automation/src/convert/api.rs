@@ -51,9 +51,7 @@ pub(super) fn to_definition(api: &mut Value, cross_id: &str) -> Result<(), Viola
         set_default(plan, "status", "PUBLISHED");
         convert_flows(plan);
     }
-    for page in items_mut(api, "pages") {
-        rename(page, "parentHrid", "parent");
-    }
+    link_pages(items_mut(api, "pages"))?;
     for entry in items_mut(api, "metadata") {
         set_default(entry, "key", text(entry, "name").map(slug));
     }
@@ -86,6 +84,27 @@ fn key_entries(api: &mut Value, field: &str) -> Result<(), Violation> {
         remove_unset(entry, &["id", "crossId"]);
         set(entry, KEY, hrid);
         set_default(entry, "order", index + 1);
+    }
+    Ok(())
+}
+
+/// Rejects an unknown parent, because its page would appear at the top, without the restrictions of its folder.
+fn link_pages(pages: &mut [Value]) -> Result<(), Violation> {
+    let keys = BTreeSet::from_iter(pages.iter().filter_map(entry_key));
+    for (index, page) in pages.iter_mut().enumerate() {
+        // Older operators send `parent`.
+        for field in ["parentHrid", "parent"] {
+            if let Some(parent) = text(page, field).filter(|it| !keys.contains(*it)) {
+                let path = format!("pages[{index}].{field}");
+                return Err(Violation::new(
+                    path,
+                    parent,
+                    "the hrid of a folder in `pages`",
+                ));
+            }
+        }
+        remove_unset(page, &["parentHrid"]);
+        rename(page, "parentHrid", "parent");
     }
     Ok(())
 }

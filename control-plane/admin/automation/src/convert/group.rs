@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::definition::text;
-use tidegate_model::{Notice, NoticeCode, access::USER, lenient::Lenient as _, lenient_structs};
+use tidegate_model::{
+    Notice, NoticeCode, Violation, access::USER, lenient::Lenient as _, lenient_structs,
+};
 
 lenient_structs! {
     struct Group<'a> {
@@ -25,6 +27,31 @@ pub(crate) fn api_role(group: &Value) -> String {
         .next()
         .filter(|first| roles.all(|role| role.eq_ignore_ascii_case(first)));
     first.unwrap_or(USER).to_uppercase()
+}
+
+/// Rejects a specification that lists a member with the group's `current` role, and would take that role away.
+pub(crate) fn check_role_kept(group: &Value, current: &str) -> Result<(), Violation> {
+    let members = Group::of(group).members;
+    let roles = Vec::from_iter(
+        members
+            .iter()
+            .map(|member| text(member.roles, "API").unwrap_or(USER)),
+    );
+    let is_current = |role: &str| role.eq_ignore_ascii_case(current);
+    match roles.iter().position(|role| !is_current(role)) {
+        Some(index) if !is_current(USER) && roles.iter().any(|role| is_current(role)) => {
+            let expected = format!(
+                "{current}: all members of a group have one role, so the others would lose theirs. Put this member into \
+                 another group"
+            );
+            Err(Violation::new(
+                format!("members[{index}].roles.API"),
+                roles[index],
+                expected,
+            ))
+        }
+        _ => Ok(()),
+    }
 }
 
 pub(super) fn to_definition(group: &Value, notices: &mut Vec<Notice>) -> Value {

@@ -16,7 +16,6 @@ const IGNORED: &[&str] = &[
     "allowMultiJwtOauth2Subscriptions",
     "consoleNotification",
     "consoleNotificationConfiguration",
-    "primaryOwner",
 ];
 /// Fields that identify the object, or that another step applies.
 const NOT_IN_MANIFEST: &[&str] = &[
@@ -24,6 +23,7 @@ const NOT_IN_MANIFEST: &[&str] = &[
     "id",
     "members",
     "groups",
+    "primaryOwner",
     "notifyMembers",
     "origin",
     "contextRef",

@@ -2,7 +2,7 @@ use serde_json::{Value, json};
 use tidegate_control_admin_core::managers::Manager;
 use tidegate_model::Violation;
 
-use super::{Converted, to_manifest};
+use super::{Converted, group::check_role_kept, to_manifest};
 use crate::object::ObjectRef;
 
 fn convert(kind: &str, specification: &Value) -> Result<Converted, Violation> {
@@ -25,6 +25,16 @@ fn settings_that_cannot_hold_are_rejected() {
             "plans[1].hrid",
         ),
         ("api", json!({"pages": [7]}), "pages[0].hrid"),
+        (
+            "api",
+            json!({"pages": [{"hrid": "a", "parentHrid": ""}, {"hrid": "b", "parentHrid": "c"}]}),
+            "pages[1].parentHrid",
+        ),
+        (
+            "api",
+            json!({"pages": [{"hrid": "a", "parent": "c"}]}),
+            "pages[0].parent",
+        ),
         (
             "api",
             json!({"definitionContext": {"syncFrom": "KUBERNETES"}}),
@@ -79,6 +89,23 @@ fn group_gets_no_role_that_a_member_lacks() {
         (&mixed.manifest["spec"]["apiRole"], mixed.notices.len()),
         (&json!("USER"), 1)
     );
+}
+
+#[test]
+fn one_member_does_not_take_the_role_of_the_others_away() {
+    for (current, roles, is_accepted) in [
+        ("OWNER", ["owner", "USER"], false),
+        ("OWNER", ["OWNER", "owner"], true),
+        ("OWNER", ["USER", "USER"], true),
+        ("USER", ["OWNER", "USER"], true),
+    ] {
+        let group = json!({"members": roles.map(|role| json!({"roles": {"API": role}}))});
+        assert_eq!(
+            check_role_kept(&group, current).is_ok(),
+            is_accepted,
+            "{current}: {group}"
+        );
+    }
 }
 
 #[test]

@@ -133,7 +133,7 @@ pub(super) fn transfer(
 }
 
 /// Returns the membership of a primary owner whom the caller chooses.
-pub(super) fn ownership(
+pub fn ownership(
     state: &dyn StateReader,
     principal: &Principal<'_>,
     target: &Target,

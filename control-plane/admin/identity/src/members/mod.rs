@@ -9,7 +9,7 @@ mod service;
 mod tests;
 
 pub use self::{
-    changes::{delete, granted, store},
+    changes::{delete, granted, ownership, store},
     declare::{Declared, declare, line},
     names::{grantable_role, groups_of, render_member, render_owner},
     rights::MembershipRules,

@@ -12,6 +12,7 @@ use tidegate_state::{
     EnvironmentId, KeyRecord, Resource, StateReader, SubscriptionId, SubscriptionRecord,
     SubscriptionStatus,
 };
+use tidegate_telemetry::clock::now_ms;
 
 use super::{
     SubscriptionService,
@@ -31,8 +32,36 @@ pub struct DeclaredKey {
     pub expires_ms: Option<u64>,
 }
 
-/// The expiries that the last description has declared, by key ID.
-pub type KeyExpiries = BTreeMap<String, u64>;
+/// The most unlisted keys of one subscription whose expiry is remembered.
+const UNLISTED_MAX: usize = 1024;
+
+/// What one description of a subscription passes on to the next, in Unix milliseconds.
+pub struct KeyExpiries<'a> {
+    /// The expiries that it has declared, by key ID.
+    pub declared: &'a mut BTreeMap<String, u64>,
+    /// Those that a renewal or a user has given to keys that it no longer lists, by the key's hash.
+    pub unlisted: &'a mut BTreeMap<String, u64>,
+}
+
+impl KeyExpiries<'_> {
+    /// Adds to `unlisted` the declared keys of a subscription that have got another expiry, and returns their hashes.
+    pub fn remember(&mut self, record: &SubscriptionRecord) -> Vec<String> {
+        let mut hashes = Vec::new();
+        for key in &record.keys {
+            if let Some(ms) = key.expires_ms
+                && key.id == declared_id(&record.id, key)
+                && self.declared.get(&key.id) != Some(&ms)
+            {
+                if self.unlisted.len() >= UNLISTED_MAX {
+                    self.unlisted.pop_first();
+                }
+                self.unlisted.insert(key.hash.clone(), ms);
+                hashes.push(key.hash.clone());
+            }
+        }
+        hashes
+    }
+}
 
 /// What a subscription should be.
 pub struct Desired {
@@ -131,7 +160,7 @@ impl Desired {
         environment: &EnvironmentId,
         (id, may_accept): (&SubscriptionId, bool),
         (api, plan): (&DraftSummary, &PlanSummary),
-        expiries: &mut KeyExpiries,
+        expiries: &mut KeyExpiries<'_>,
     ) -> Result<(PreparedWrite, Vec<Notice>), AdminError> {
         let stored = lookup::subscription(state, environment, id)?;
         let is_pending = stored.value.status() == SubscriptionStatus::Pending;
@@ -168,21 +197,29 @@ impl Desired {
         environment: &EnvironmentId,
         api: &DraftSummary,
         record: &mut SubscriptionRecord,
-        expiries: &mut KeyExpiries,
+        expiries: &mut KeyExpiries<'_>,
     ) -> Result<Vec<Notice>, AdminError> {
-        let previous = std::mem::take(expiries);
+        expiries.remember(record);
+        let previous = std::mem::take(&mut *expiries.declared);
         let (mut listed, mut notices) = (Vec::new(), Vec::new());
         for (index, declared) in self.keys.iter().enumerate() {
             let mut key = keys::new_record(state, environment, api, &declared.key, "")?;
             (key.id, key.expires_ms) = (declared_id(&record.id, &key), declared.expires_ms);
-            expiries.extend(key.expires_ms.map(|ms| (key.id.clone(), ms)));
+            expiries
+                .declared
+                .extend(key.expires_ms.map(|ms| (key.id.clone(), ms)));
             listed.push(key.hash.clone());
-            match record.keys.iter_mut().find(|known| known.hash == key.hash) {
-                Some(known) if known.revoked_ms.is_some() => notices.push(Notice::new(
-                    NoticeCode::KeyRevoked,
-                    format!("apiKeys[{index}]"),
-                    "the key stays revoked",
-                )),
+            let remembered = expiries.unlisted.remove(&key.hash);
+            let path = format!("apiKeys[{index}]");
+            let expires_ms = match record.keys.iter_mut().find(|known| known.hash == key.hash) {
+                Some(known) if known.revoked_ms.is_some() => {
+                    notices.push(Notice::new(
+                        NoticeCode::KeyRevoked,
+                        path,
+                        "the key stays revoked",
+                    ));
+                    continue;
+                }
                 Some(known) => {
                     known.expires_ms = expiry(
                         known.expires_ms,
@@ -190,16 +227,18 @@ impl Desired {
                         key.expires_ms,
                     );
                     known.id = key.id;
-                    if known.expires_ms != key.expires_ms {
-                        let path = format!("apiKeys[{index}]");
-                        let message = "the key keeps the expiry that a renewal or a user has set";
-                        notices.push(Notice::new(NoticeCode::KeyExpires, path, message));
-                    }
+                    known.expires_ms
                 }
                 None => {
                     reject_invalidated_key(state, environment, &key)?;
-                    record.keys.push(key);
+                    let expires_ms = expiry(remembered, None, key.expires_ms);
+                    record.keys.push(KeyRecord { expires_ms, ..key });
+                    expires_ms
                 }
+            };
+            if expires_ms != declared.expires_ms {
+                let message = "the key keeps the expiry that a renewal or a user has set";
+                notices.push(Notice::new(NoticeCode::KeyExpires, path, message));
             }
         }
         remove_declared_keys(record, &listed);
@@ -208,17 +247,26 @@ impl Desired {
     }
 }
 
-/// Prepares closing a subscription. Its declared keys become free for a successor.
+/// Prepares closing a subscription. Its declared keys become free for a successor, except those with the `expiring`
+/// hashes, which expire now.
 pub fn retire(
     state: &dyn StateReader,
     environment: &EnvironmentId,
     stored: &Resource<SubscriptionRecord>,
+    expiring: &[String],
 ) -> Result<PreparedWrite, AdminError> {
     change(state, environment, stored, |record| {
         if record.status().is_open() {
             record.set_status(SubscriptionStatus::Closed);
         }
-        remove_declared_keys(record, &[]);
+        remove_declared_keys(record, expiring);
+        for key in record
+            .keys
+            .iter_mut()
+            .filter(|key| expiring.contains(&key.hash))
+        {
+            key.expires_ms = key.expires_ms.map(|ms| ms.min(now_ms()));
+        }
         Ok(())
     })
 }

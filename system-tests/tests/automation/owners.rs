@@ -1,0 +1,76 @@
+//! Who owns an object, and which tool manages it.
+
+use serde_json::json;
+use tidegate_testkit::Upstream;
+
+use super::{
+    client::Automation,
+    specifications::{api, application},
+};
+use crate::{rest::client::Rest, users::caller::start};
+
+const MANIFESTS: &str = "apiVersion: tidegate/v2
+kind: Api
+metadata: {name: shop, id: shop}
+spec: {path: /shop, target: 'http://shop.test', plans: [{name: Free, security: key-less}]}
+---
+apiVersion: tidegate/v1
+kind: Application
+metadata: {name: till, id: till}
+spec: {}
+";
+
+#[test]
+fn the_primary_owner_follows_the_specification_of_a_caller_who_may_transfer() -> anyhow::Result<()>
+{
+    let (system, upstream) = (start()?, Upstream::start("shop")?);
+    let (admin, mut api) = (Automation::new(Rest::admin(&system)?)?, api(&upstream));
+    let ann = Automation::publisher(&system, "ann")?;
+    let bob = Automation::publisher(&system, "bob")?;
+    admin.put("/groups", &json!({"hrid": "devs", "name": "Devs"}))?;
+    let group = json!({"id": "devs", "type": "GROUP"});
+    api["primaryOwner"] = group.clone();
+    ann.call("PUT", "/apis", &api, 403)?;
+
+    api["primaryOwner"] = json!({"id": "Bob"});
+    for _ in 0..2 {
+        ann.put("/apis", &api)?;
+        assert_eq!(bob.get("/apis/shop")?["primaryOwner"], api["primaryOwner"]);
+    }
+    api["primaryOwner"] = json!({"id": "ann"});
+    ann.call("PUT", "/apis", &api, 403)?;
+
+    api["primaryOwner"] = group;
+    admin.put("/apis", &api)?;
+    bob.expect("GET", "/apis/shop", 404)?;
+    system.ok(&["member", "transfer", "ann", "--api=shop", "--yes"])?;
+    assert_eq!(admin.get("/apis/shop")?["primaryOwner"]["id"], "ann");
+
+    api["primaryOwner"] = json!({"id": "unknown"});
+    let warnings = admin.put("/apis", &api)?["errors"].to_string();
+    assert!(warnings.contains("primaryOwner: not applied"), "{warnings}");
+    Ok(())
+}
+
+#[test]
+fn an_older_operator_deletes_nothing_that_apply_manages() -> anyhow::Result<()> {
+    let system = start()?;
+    let file = system.write("shop.yaml", MANIFESTS)?;
+    system.ok(&["apply", "-f", &file, "--managed-by", "pipeline"])?;
+    let mut client = Automation::new(Rest::admin(&system)?)?;
+    for path in [
+        "/management/v2/environments/DEFAULT/apis/shop?closePlans=true",
+        "/management/organizations/DEFAULT/environments/DEFAULT/applications/till",
+    ] {
+        let response =
+            client
+                .rest
+                .send("DELETE", path, &["User-Agent: Go-http-client/1.1"], None)?;
+        assert_eq!(response.json(409)?["technicalCode"], "MANAGED_ELSEWHERE");
+    }
+    for (agent, status) in [("terraform", 409), ("curl", 200), ("terraform", 200)] {
+        client.agent = agent;
+        client.call("PUT", "/applications", &application(), status)?;
+    }
+    Ok(())
+}
