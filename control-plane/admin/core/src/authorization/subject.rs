@@ -74,7 +74,7 @@ without_subject! {
     PrepareSigningKeyRequest PutMemberRequest RaiseFeatureLevelRequest RemoveMemberRequest RepairMembersRequest
     ReplaceMemberRequest RevokeEdgeRequest RevokeTokenRequest RotateAuthorityRequest RotateSigningKeyRequest
     SetPasswordRequest TransferLeaderRequest TransferOwnershipRequest UpdateUserRequest VerifyAuditLogRequest
-    ExportClusterKeyRequest GetSecretsRotationRequest RotateSecretsRequest
+    ExportClusterKeyRequest GetSecretsRotationRequest RotateSecretsRequest ListExclusionsRequest
     WhoAmIRequest
 }
 
