@@ -94,6 +94,8 @@ impl ClusterService {
         doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
         let check = super::doctor_review::check;
         doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
+        let check = super::doctor_access::check;
+        doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
         let check = super::doctor_isolation::findings;
         doctor_edges::add(&mut diagnosis, self.store.read_local(call, check).await?);
         Ok(diagnosis)

@@ -4,6 +4,7 @@ mod advice;
 mod authority_renewal;
 mod backup;
 mod doctor;
+mod doctor_access;
 mod doctor_analytics;
 mod doctor_authority;
 mod doctor_certificates;

@@ -102,6 +102,8 @@ codes! {
             => "Find the step with `tidegate diff` on the API's file.",
         StepNeedsReview = "STEP_NEEDS_REVIEW": "A deployed step may admit requests that its author or an earlier release would deny."
             => "Run `tidegate lint` on the step's file, and follow the warning.",
+        ExclusionUnknown = "EXCLUSION_UNKNOWN": "A plan or page excludes an unknown UUID, so it is hidden from every consumer."
+            => "Replace the UUID with the name of the group or role. Existing subscriptions keep working.",
         RoutesOverlap = "ROUTES_OVERLAP": "An API takes requests from another API."
             => "Unless that is intended, change a host or a path.",
         NamesCollide = "NAMES_COLLIDE": "One name or ID identifies several resources."
