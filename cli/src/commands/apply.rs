@@ -27,6 +27,8 @@ use crate::{
 
 /// The default timeout of a request with `--batch`: the longest that a node allows.
 const BATCH_TIMEOUT: Duration = Duration::from_secs(600);
+/// A diff has both versions of each document, with indentation.
+const RESPONSE_BYTES_MAX: usize = 8 * super::apis::MESSAGE_BYTES_MAX;
 
 pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failure> {
     let request = ApplyRequest {
@@ -211,7 +213,7 @@ pub(super) async fn prepare(
     // Documents may be larger than the default message size, on the way there and back.
     let apis = ApiServiceClient::new(connection::connect(&global).await?)
         .max_encoding_message_size(super::apis::MESSAGE_BYTES_MAX)
-        .max_decoding_message_size(super::apis::MESSAGE_BYTES_MAX);
+        .max_decoding_message_size(RESPONSE_BYTES_MAX);
     Ok(Some(apis))
 }
 

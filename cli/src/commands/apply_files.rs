@@ -32,16 +32,23 @@ pub(super) fn remove_tests(files: &mut Vec<SourceDocument>) -> Result<(), Failur
     }
 }
 
+/// Room in a request for its options, and for the framing of each file.
+const OPTIONS_BYTES: usize = 8192;
+const FRAMING_BYTES: usize = 16;
+
 /// Fails if the files do not fit into one request.
 pub(super) fn check_size(files: &[SourceDocument], bytes_max: usize) -> Result<(), Failure> {
-    let bytes: usize = files
+    let bytes = files
         .iter()
-        .map(|file| file.name.len() + file.content.len())
-        .sum();
+        .map(|file| file.name.len() + file.content.len() + FRAMING_BYTES)
+        .sum::<usize>()
+        + OPTIONS_BYTES;
     match bytes <= bytes_max {
         true => Ok(()),
         false => Err(Failure::failed(format!(
-            "the files have {bytes} bytes, and one command takes {bytes_max}: apply them in parts, each with its own --managed-by if you prune"
+            "the files need {} MiB, and one command takes {} MiB, also with --batch: apply them in parts, each with its own --managed-by if you prune",
+            bytes.div_ceil(1 << 20),
+            bytes_max >> 20
         ))),
     }
 }
@@ -82,6 +89,26 @@ mod tests {
             );
         }
         assert_eq!(sent("kind: ["), Ok(1), "the node reports other files");
+    }
+
+    #[test]
+    fn the_size_limit_counts_the_whole_request() {
+        let files = |count: usize, bytes: usize| {
+            vec![
+                SourceDocument {
+                    name: String::new(),
+                    content: vec![b' '; bytes].into()
+                };
+                count
+            ]
+        };
+        check_size(&files(600, 53 << 10), 32 << 20).unwrap();
+        let error = check_size(&files(8192, 4095), 32 << 20).unwrap_err();
+        assert!(
+            error
+                .to_string()
+                .contains("33 MiB, and one command takes 32 MiB")
+        );
     }
 
     #[test]

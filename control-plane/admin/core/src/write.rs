@@ -1,5 +1,7 @@
 //! A write before and after its commit.
 
+use std::collections::BTreeMap;
+
 use bytes::Bytes;
 use tidegate_control_distribution::rollouts::Change;
 use tidegate_model::{Kind, Notice};
@@ -67,7 +69,9 @@ impl Committed {
 /// The notices of one write, each with the `kind` of a manifest and an ID.
 #[derive(Clone, Debug, Default)]
 pub struct Notices {
-    list: Vec<(&'static str, String, Notice)>,
+    list: Vec<(&'static str, Notice)>,
+    /// The positions in `list`, by ID.
+    positions: BTreeMap<String, Vec<usize>>,
     /// What the write does to the callers of APIs.
     pub impacts: Impacts,
 }
@@ -75,16 +79,16 @@ pub struct Notices {
 impl Notices {
     /// Returns those about all objects.
     pub fn all(&self) -> impl Iterator<Item = &Notice> {
-        self.list.iter().map(|(_, _, notice)| notice)
+        self.list.iter().map(|(_, notice)| notice)
     }
 
     /// Returns those about one object.
     pub fn about<'a>(&'a self, kind: &'a str, id: &'a str) -> impl Iterator<Item = &'a Notice> {
-        let own = self
-            .list
-            .iter()
-            .filter(move |one| one.0 == kind && one.1 == id);
-        own.map(|(_, _, notice)| notice)
+        let positions = self.positions.get(id).into_iter().flatten();
+        positions
+            .filter_map(move |&at| self.list.get(at))
+            .filter(move |one| one.0 == kind)
+            .map(|(_, notice)| notice)
     }
 
     /// Adds one about an object, unless it has that one or enough.
@@ -93,7 +97,11 @@ impl Notices {
         if self.about(kind, id).count() < NOTICES_MAX
             && self.about(kind, id).all(|other| *other != notice)
         {
-            self.list.push((kind, id.to_owned(), notice));
+            self.positions
+                .entry(id.to_owned())
+                .or_default()
+                .push(self.list.len());
+            self.list.push((kind, notice));
         }
     }
 }

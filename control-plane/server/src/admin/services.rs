@@ -191,7 +191,8 @@ fn add_apis(
         .add_service(
             ApiServiceServer::from_arc(apis)
                 .max_decoding_message_size(API_MESSAGE_BYTES_MAX)
-                .max_encoding_message_size(API_MESSAGE_BYTES_MAX),
+                // A diff is larger than its request.
+                .max_encoding_message_size(8 * API_MESSAGE_BYTES_MAX),
         )
         .add_service(
             AssetServiceServer::new(assets())

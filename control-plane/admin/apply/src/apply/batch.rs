@@ -135,6 +135,8 @@ pub(super) struct Batch<'a> {
     pub(super) pending: Vec<Pending>,
     /// The pages and files of the API documents.
     pub(super) contents: Vec<Contents>,
+    /// The IDs of those pages.
+    pub(super) page_ids: BTreeSet<String>,
     /// How many operations they may still add.
     pub(super) content_ops_left: usize,
     /// Those that earlier attempts could not store.
@@ -165,6 +167,7 @@ impl<'a> Batch<'a> {
             described: BTreeSet::new(),
             pending: Vec::new(),
             contents: Vec::new(),
+            page_ids: BTreeSet::new(),
             content_ops_left: 0,
             rejected,
             newly_rejected: Rejected::new(),

@@ -82,10 +82,7 @@ impl Import<'_> {
     }
 
     fn is_free(&self, id: &str) -> Result<bool, AdminError> {
-        Ok(!self
-            .earlier
-            .iter()
-            .any(|other| other.described.contains(id))
+        Ok(!self.earlier.contains(id)
             && PAGES.get(self.state, self.environment, id)?.is_none()
             && PAGES.by_name(self.state, self.environment, id)?.is_none())
     }

@@ -49,6 +49,7 @@ impl Batch<'_> {
             Extent::Unlimited => usize::MAX,
             Extent::Atomic | Extent::PrunedApis => OPS_MAX.saturating_sub(reserved),
         };
+        self.results.sort_by_key(|(index, _)| *index);
         for contents in std::mem::take(&mut self.contents) {
             let rejected = self.newly_rejected.len();
             for file in &contents.files {
@@ -179,11 +180,7 @@ impl Batch<'_> {
 
     /// Adds the notices of a page to the result of its API, and its diff if the page existed.
     fn report_page(&mut self, contents: &Contents, page: &ApplyResult, existed: bool) {
-        for (_, result) in self
-            .results
-            .iter_mut()
-            .filter(|(index, _)| *index == contents.index)
-        {
+        for (_, result) in results_of(&mut self.results, contents.index) {
             result.notices.extend(page.notices.iter().cloned());
             if existed {
                 result.diff += &page.diff;
@@ -212,11 +209,7 @@ impl Batch<'_> {
         });
         self.bytes += sizes.sum::<usize>();
         dry_run::merge(after, &mut self.write, write)?;
-        for (_, result) in self
-            .results
-            .iter_mut()
-            .filter(|(index, _)| *index == contents.index)
-        {
+        for (_, result) in results_of(&mut self.results, contents.index) {
             if result.outcome() == Outcome::Unchanged {
                 result.set_outcome(Outcome::Updated);
             }
@@ -231,4 +224,11 @@ impl Batch<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns those of one document, from results in the order of their documents.
+fn results_of(results: &mut [(usize, ApplyResult)], index: usize) -> &mut [(usize, ApplyResult)] {
+    let start = results.partition_point(|(other, _)| *other < index);
+    let end = results.partition_point(|(other, _)| *other <= index);
+    &mut results[start..end]
 }

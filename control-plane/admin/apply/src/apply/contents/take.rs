@@ -56,8 +56,8 @@ pub(super) struct Import<'a> {
     pub(crate) state: &'a dyn StateReader,
     pub(crate) environment: &'a EnvironmentId,
     rejected: &'a Rejected,
-    /// The contents of the request's earlier documents.
-    pub(crate) earlier: &'a [Contents],
+    /// The IDs of the pages of the request's earlier documents.
+    pub(crate) earlier: &'a BTreeSet<String>,
     pub(super) contents: Contents,
     hashes: Hashes,
     /// The attachments without a file, by the position of their entry.
@@ -85,7 +85,7 @@ impl Batch<'_> {
             state: self.state,
             environment: &self.parsed.environment,
             rejected: self.rejected,
-            earlier: &self.contents,
+            earlier: &self.page_ids,
             contents: Contents {
                 index,
                 api: text(document, "id").unwrap_or_default().to_owned(),
@@ -125,6 +125,7 @@ impl Batch<'_> {
             let notice = Notice::new(NoticeCode::PageLeftOut, first, message);
             notices = Vec::from_iter((!is_as_before).then_some(notice));
         }
+        self.page_ids.extend(contents.described.iter().cloned());
         self.contents.push(contents);
         Ok(notices)
     }
