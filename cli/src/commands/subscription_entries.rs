@@ -20,9 +20,11 @@ const WEBHOOK: &str = "consumerConfiguration";
 const OPTIONS: SourceOptions = SourceOptions {
     bytes_max: FILE_BYTES_MAX,
     documents_max: usize::MAX,
-    // Every other field is a string, and a key such as 00123456 must keep its digits.
-    is_string: |path| !path.contains(WEBHOOK),
-    ..SourceOptions::MANIFEST
+    // Only the settings of a webhook have numbers, and a key such as 00123456 must keep its digits.
+    is_string: |path| {
+        !path.contains(WEBHOOK) || path.ends_with(".channel") || path.ends_with(".value")
+    },
+    ..SourceOptions::DEFINITION
 };
 
 const FIELDS: &[&str] = &[

@@ -42,7 +42,7 @@ impl Report {
     pub(super) fn add(&mut self, source: &str, lines: &Lines, found: Findings) {
         self.documents += 1;
         self.undeployable_documents += usize::from(!found.undeployable.is_empty());
-        for mut notice in found.notices {
+        for mut notice in lines.notices().iter().cloned().chain(found.notices) {
             // A notice at the same path would only repeat the reason.
             if found
                 .undeployable

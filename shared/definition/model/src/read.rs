@@ -344,7 +344,7 @@ impl<'a> JsonCursor<'a> {
         let number = match field.value {
             Value::Number(number) => number.as_i64().or_else(|| exact_integer(number.as_f64())),
             Value::String(text) if text.trim().is_empty() => return default,
-            Value::String(text) => crate::text::parse_integer(text.trim()),
+            Value::String(text) => text.trim().parse().ok(),
             _ => None,
         };
         match number {

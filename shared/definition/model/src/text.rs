@@ -117,16 +117,6 @@ fn collect(
     }
 }
 
-/// Parses an integer as YAML writes it: in decimal, or after `0x` or `0o`.
-#[must_use]
-pub fn parse_integer(text: &str) -> Option<i64> {
-    match text.split_at_checked(2) {
-        Some(("0x", digits)) => i64::from_str_radix(digits, 16).ok(),
-        Some(("0o", digits)) => i64::from_str_radix(digits, 8).ok(),
-        _ => text.parse().ok(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -90,9 +90,7 @@ fn coerce(scalar: &Value, types: &Value) -> Option<Value> {
         Value::String(text) => match text.trim() {
             "" => accepts("null").then_some(Value::Null),
             text if accepts("boolean") => text.to_ascii_lowercase().parse().ok().map(Value::Bool),
-            text if accepts("integer") => {
-                tidegate_model::text::parse_integer(text).map(Value::from)
-            }
+            text if accepts("integer") => text.parse::<i64>().ok().map(Value::from),
             text if accepts("number") => Number::from_f64(text.parse().ok()?).map(Value::Number),
             _ => None,
         },

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tidegate_control_admin_core::render;
 use tidegate_model::{
     Edition, Violation,
     document::{Lines, SourceDocument},
@@ -40,6 +41,7 @@ impl DocumentLines {
         }
     }
 
+    /// Also adds the notices about the spelling of each document.
     pub(crate) fn locate(&self, response: &mut ApplyResponse) {
         for result in &mut response.results {
             let by_name = self.0.get(&(result.source.clone(), result.kind.clone()));
@@ -47,6 +49,9 @@ impl DocumentLines {
             if let Some(lines) =
                 by_name.and_then(|all| all.get(&result.name).or_else(|| all.get("")))
             {
+                result
+                    .notices
+                    .extend(lines.notices().iter().map(render::notice));
                 for notice in &mut result.notices {
                     notice.line = lines.of(&notice.path);
                     notice.path = lines.written_path(&notice.path);

@@ -84,7 +84,18 @@ pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, V
 impl ParsedFile {
     fn add_v2(&mut self, name: &str, written: WrittenDocument) {
         let mut lines = written.lines;
-        match manifest::read(written.value, &mut lines) {
+        let expected = "a plain decimal number, or a text in quotes";
+        let ambiguous = Vec::from_iter(
+            lines
+                .notices()
+                .iter()
+                .map(|it| Violation::with_reason(it.path.as_str(), &it.message, expected)),
+        );
+        let read = match ambiguous.is_empty() {
+            true => manifest::read(written.value, &mut lines),
+            false => Err(ambiguous),
+        };
+        match read {
             Ok(document) => self.documents.push((document, lines)),
             Err(mut found) => {
                 found.sort_by_cached_key(|violation| lines.of_written(&violation.path));

@@ -394,3 +394,19 @@ fn a_health_check_has_the_protocol_of_its_endpoints() {
         "http-health-check"
     );
 }
+
+#[test]
+fn only_v2_rejects_an_ambiguous_number() {
+    let file = |edition: &str| {
+        let text = format!(
+            "apiVersion: tidegate/{edition}\nkind: Group\nmetadata: {{name: a}}\nspec: {{description: 007}}"
+        );
+        parse_file("a", text.as_bytes())
+    };
+    assert_eq!(
+        file("v1").documents[0].1.notices()[0].code,
+        NoticeCode::AmbiguousNumber
+    );
+    let (violation, line) = file("v2").violations.remove(0);
+    assert_eq!((violation.path.as_str(), line), ("description", 4));
+}

@@ -8,6 +8,8 @@ codes! {
     pub enum NoticeCode;
 
     "Definitions" {
+        AmbiguousNumber = "ambiguous-number": "YAML reads a value such as `007`, `+49`, `0x1F` or `{price: 0,15}` as a number that is spelled differently."
+            => "Put a text in quotes. Write a number in plain decimal, such as 7 or 0.15.",
         AmbiguousRegistry = "ambiguous-registry": "A Kafka step reads decoded records, but no step has chosen one of the API's schema registries."
             => "Put a `kafka-schema-validation` step for that `part` before it in the same flow, or keep only one registry. Give a masking step its own `resourceName`.",
         AudienceSearch = "audience-search": "A search in a token's `aud` can mean a whole audience or a part of one."
@@ -86,6 +88,8 @@ codes! {
             => "Set `inheritConfiguration: true` on the endpoints.",
         OperatorTemplate = "operator-template": "A value contains a template of Gravitee's Kubernetes operator."
             => "Replace the template with its value, or with a secret.",
+        OptionalBlacklist = "optional-blacklist": "An expression in a blacklist denies no address if its value is absent."
+            => "End the expression with `?: ''` to accept that, or with `?: '0.0.0.0/0,::/0'` to deny all.",
         PatternAtLatest = "pattern-at-latest": "A subscriber can miss the first records of a topic pattern that has matched no topic so far."
             => "Set `autoOffsetReset: earliest`, or list the `topics`.",
         RejectedByEdges = "rejected-by-edges": "A value can be deployed, but edges cannot use it."
@@ -286,10 +290,12 @@ impl NoticeCode {
     pub const fn is_error_in_v2(self) -> bool {
         matches!(
             self,
-            Self::Default
+            Self::AmbiguousNumber
+                | Self::Default
                 | Self::NoEffect
                 | Self::NotEnforced
                 | Self::NotInherited
+                | Self::OptionalBlacklist
                 | Self::UnknownField
                 | Self::UnknownPolicy
                 | Self::UnknownResource

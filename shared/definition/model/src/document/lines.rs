@@ -6,6 +6,7 @@ use super::{
     origins::{Origins, prefixes},
     source::{LineIndex, Located},
 };
+use crate::violation::Notice;
 
 /// Where the formats have the fields of a canonical document.
 const ROOTS: [&str; 4] = ["spec.", "api.", "", "metadata."];
@@ -20,6 +21,7 @@ pub struct Lines {
     /// The keys of each of [`KEYED_LISTS`], if it is a map.
     keys: [Vec<String>; 2],
     origins: Origins,
+    notices: Vec<Notice>,
 }
 
 impl Lines {
@@ -29,9 +31,16 @@ impl Lines {
             value,
             line,
             mut index,
+            mut notices,
         }: Located,
     ) -> (Value, Self) {
         index.sort();
+        for notice in &mut notices {
+            let path = ROOTS
+                .iter()
+                .find_map(|root| notice.path.strip_prefix(*root));
+            notice.path = path.map(str::to_owned).unwrap_or_default();
+        }
         let keys = KEYED_LISTS.map(|name| {
             let map = value.get("spec").unwrap_or(&value)[name].as_object();
             map.into_iter()
@@ -45,8 +54,15 @@ impl Lines {
                 index,
                 keys,
                 origins: Origins::default(),
+                notices,
             },
         )
+    }
+
+    /// Returns the warnings about the document's spelling, which its values no longer show.
+    #[must_use]
+    pub fn notices(&self) -> &[Notice] {
+        &self.notices
     }
 
     /// Notes where the short forms of the document have gone.

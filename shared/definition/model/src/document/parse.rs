@@ -11,6 +11,12 @@ use super::{
 };
 use crate::{Kind, edition::Edition, limits::PAGE_SOURCE_BYTES_MAX, violation::Violation};
 
+const MANIFEST: SourceOptions = SourceOptions {
+    // Without its leading zeros, it would link a user to another person.
+    is_string: |path| path == "spec.link.value",
+    ..SourceOptions::DEFINITION
+};
+
 /// Returns the violation for a recognised but unsupported document.
 #[must_use]
 pub fn unsupported(kind: &str, name: &str) -> Violation {
@@ -30,7 +36,7 @@ pub fn unsupported(kind: &str, name: &str) -> Violation {
 /// # Errors
 /// Fails on a syntax error, with line and column, or unless there is exactly one document.
 pub fn parse_value(name: &str, content: &[u8]) -> Result<Value, Violation> {
-    parse_single(name, content, SourceOptions::MANIFEST)
+    parse_single(name, content, SourceOptions::DEFINITION)
 }
 
 /// As [`parse_value`], for a kind of file with other options.
@@ -121,7 +127,7 @@ impl WrittenDocument {
 /// # Errors
 /// Fails on a syntax error, with line and column, or if there is no document.
 pub fn split_file(name: &str, content: &[u8]) -> Result<Vec<WrittenDocument>, Violation> {
-    let values = source::parse(content, SourceOptions::MANIFEST)
+    let values = source::parse(content, MANIFEST)
         .or_else(|error| large_pages(content).ok_or(error))
         .map_err(|error| error.into_violation(name))?;
     if values.is_empty() {
@@ -151,7 +157,7 @@ fn large_pages(content: &[u8]) -> Option<Vec<source::Located>> {
     }
     let options = SourceOptions {
         bytes_max: PAGE_SOURCE_BYTES_MAX,
-        ..SourceOptions::MANIFEST
+        ..MANIFEST
     };
     let documents = source::parse(content, options).ok()?;
     let is_page = |one: &source::Located| {

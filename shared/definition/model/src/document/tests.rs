@@ -7,7 +7,7 @@ use serde_json::{Map, Value, json};
 
 use super::{
     ApiDocument, DEPTH_MAX, DocumentFormat, ExportInfo, SOURCE_BYTES_MAX, SourceDocument, export,
-    parse_source, parse_value, to_yaml,
+    parse_source, split_file, to_yaml,
 };
 use crate::{api::Api, validate::validate_api};
 
@@ -424,38 +424,63 @@ proptest! {
 }
 
 #[test]
-fn an_integer_keeps_its_spelling_and_its_value() {
+fn an_ambiguous_number_keeps_its_value_with_a_warning() {
     for (written, value) in [
         ("0010457", 10_457),
         ("+49", 49),
         ("-01", -1),
         ("0x1F", 31),
-        ("0o17", 15),
+        ("0,15", 0),
+        ("1,000/minute, c: 1", 1),
     ] {
-        let read = parse_value("x", format!("value: {written}").as_bytes());
-        assert_eq!(read.unwrap(), json!({"value": written}));
-        assert_eq!(crate::text::parse_integer(written), Some(value));
-    }
-    let numbers = parse_value("x", b"a: [0, -0, 10, -7, 0.5]").unwrap();
-    assert_eq!(numbers, json!({"a": [0, 0, 10, -7, 0.5]}));
-}
-
-#[test]
-fn a_number_with_a_comma_is_an_error() {
-    for rest in ["0,15}", "1,000, c: 1}", "1.000,5}", "1,000/minute}"] {
-        let violation = parse_value("x", format!("a: {{b: {rest}").as_bytes()).unwrap_err();
-        assert_eq!(
-            (&*violation.path, &*violation.value),
-            ("a.b", "a number with a comma")
-        );
+        let documents =
+            split_file("x", format!("spec: {{a: {written}}}\n---\nb: 1").as_bytes()).unwrap();
+        assert_eq!(documents[0].value["spec"]["a"], json!(value));
+        assert_eq!(documents[0].lines.notices()[0].path, "a");
+        assert!(documents[1].lines.notices().is_empty());
     }
     for text in [
-        "a: [0,15]",
+        "a: [0,15, -0, 0.5, '007']",
         "a: {200: 1,404: 2}",
-        "a: {b: '0,15'}",
         "a: 0,15",
         "200: 1\n404:",
     ] {
-        parse_value("x", text.as_bytes()).unwrap();
+        assert!(
+            split_file("x", text.as_bytes()).unwrap()[0]
+                .lines
+                .notices()
+                .is_empty(),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn the_link_of_a_user_keeps_its_digits() {
+    let documents = split_file("x", b"spec: {link: {value: 0010457}}").unwrap();
+    assert_eq!(documents[0].value["spec"]["link"]["value"], "0010457");
+}
+
+#[test]
+fn an_export_gets_no_gateway_field_that_would_be_rejected() {
+    for (kind, status, is_renamed) in [("MESSAGE", 418, true), ("PROXY", 0, false)] {
+        let export = json!({"api": {
+            "name": "a", "definitionVersion": "V4", "type": kind, "listeners": [],
+            "analytics": {"sampling": {"type": "COUNT", "value": "10"}},
+            "responseTemplates": {"DEFAULT": {"text": {"statusCode": status}}},
+        }});
+        let SourceDocument::Api(api) = super::recognise(export).unwrap() else {
+            panic!("not an API")
+        };
+        for pointer in [
+            "/analytics/messageSampling",
+            "/responseTemplates/DEFAULT/text/status",
+        ] {
+            assert_eq!(
+                api.canonical.pointer(pointer).is_some(),
+                is_renamed,
+                "{pointer}"
+            );
+        }
     }
 }

@@ -51,16 +51,25 @@ pub(super) fn read(mut envelope: JsonObject) -> Result<SourceDocument, Vec<Viola
     finish(api, DocumentFormat::Envelope, Extras::default())
 }
 
-/// Renames the fields that Gravitee's management API and its gateway name differently.
+/// Renames the fields that Gravitee's management API and its gateway name differently. A field that can have no effect
+/// keeps its name, because validation would reject it.
 fn use_gateway_names(api: &mut JsonObject) {
     let by_error = api
         .get_mut("responseTemplates")
         .into_iter()
         .flat_map(values_mut);
     for template in by_error.flat_map(values_mut) {
-        rename(template, "statusCode", "status");
+        if matches!(
+            template.get("statusCode").and_then(Value::as_u64),
+            Some(100..=599)
+        ) {
+            rename(template, "statusCode", "status");
+        }
     }
-    if let Some(analytics) = api.get_mut("analytics") {
+    let kind = api.get("type").and_then(Value::as_str);
+    if kind.is_some_and(|kind| kind.eq_ignore_ascii_case("message"))
+        && let Some(analytics) = api.get_mut("analytics")
+    {
         rename(analytics, "sampling", "messageSampling");
     }
 }

@@ -34,7 +34,12 @@ pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, 
         within_limit.map_err(Error::Rejected)?;
         let value = reader.value("", 0)?;
         let index = std::mem::take(&mut reader.index);
-        documents.push(Located { value, line, index });
+        documents.push(Located {
+            value,
+            line,
+            index,
+            notices: Vec::new(),
+        });
     }
 }
 

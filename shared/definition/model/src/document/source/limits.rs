@@ -29,9 +29,6 @@ pub struct SourceOptions {
     pub rounds_integers: bool,
     /// Whether a number at this path is read as the string it was written as, so that `1.10` does not become `1.1`.
     pub is_string: fn(&str) -> bool,
-    /// Whether an integer such as `007`, `+49` or `0x1F` stays a string, and `{a: 0,15}` is an error. Readers of integers must
-    /// then accept strings.
-    pub keeps_spelling: bool,
 }
 
 impl SourceOptions {
@@ -41,24 +38,12 @@ impl SourceOptions {
         documents_max: DOCUMENTS_MAX,
         rounds_integers: false,
         is_string: |_| false,
-        keeps_spelling: false,
-    };
-
-    /// The options of files whose fields Tidegate defines, unlike those of an OpenAPI document.
-    pub const MANIFEST: Self = Self {
-        keeps_spelling: true,
-        ..Self::DEFINITION
     };
 
     /// Converts a plain YAML scalar or a JSON number. The error describes the expected form.
     pub(super) fn scalar(&self, text: &str, path: &str) -> Result<Value, &'static str> {
         match scalar::plain(text) {
             Ok(Value::Number(_)) | Err(_) if (self.is_string)(path) => Ok(Value::from(text)),
-            Ok(Value::Number(number))
-                if self.keeps_spelling && !number.is_f64() && has_prefix(text) =>
-            {
-                Ok(Value::from(text))
-            }
             Err(expected) if self.rounds_integers => {
                 let rounded = text.parse().ok().and_then(serde_json::Number::from_f64);
                 rounded.map(Value::Number).ok_or(expected)
@@ -75,12 +60,6 @@ impl SourceOptions {
         let expected = format!("at most {}", self.documents_max);
         Err(SourceError::new(location, "more documents", expected))
     }
-}
-
-/// Returns whether an integer is written with a plus sign, a leading zero or a base, which its value does not have.
-fn has_prefix(integer: &str) -> bool {
-    let digits = integer.trim_start_matches('-');
-    digits != "0" && digits.starts_with(['+', '0'])
 }
 
 /// Limits the expanded size of a file.

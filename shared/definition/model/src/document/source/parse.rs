@@ -11,7 +11,7 @@ use super::{
     line_index::LineIndex,
     reindent, yaml,
 };
-use crate::text;
+use crate::{text, violation::Notice};
 
 /// A document of a file, and the line it begins on (from 1).
 #[derive(Debug)]
@@ -19,6 +19,8 @@ pub(in crate::document) struct Located {
     pub(in crate::document) value: Value,
     pub(in crate::document) line: usize,
     pub(in crate::document) index: LineIndex,
+    /// The numbers that differ from their spelling, with their paths in the file.
+    pub(in crate::document) notices: Vec<Notice>,
 }
 
 /// Reads every document of a file. A file that begins with `{` or `[` is JSON, if it can be read as JSON.

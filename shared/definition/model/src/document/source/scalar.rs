@@ -46,6 +46,12 @@ pub(super) fn plain(text: &str) -> Result<Value, &'static str> {
     Ok(Value::from(text))
 }
 
+/// Returns whether an integer is written with a plus sign, a leading zero or a base, which its value does not have.
+pub(super) fn has_prefix(integer: &str) -> bool {
+    let digits = integer.trim_start_matches('-');
+    digits != "0" && digits.starts_with(['+', '0'])
+}
+
 /// Matches `1.5`, `.5`, `1.` or `1e3`: digits with at most one dot and an optional exponent.
 fn is_float(digits: &str) -> bool {
     let (mantissa, exponent) = match digits.find(['e', 'E']) {

@@ -11,9 +11,9 @@ pub(super) enum SplitNumber {
     /// A number as a value. A key at this location follows it without a space.
     Value(Location),
     /// Then a key that begins with a digit.
-    Key(Location),
+    Key,
     /// Then no value for that key.
-    Found(Location),
+    Found,
 }
 
 impl SplitNumber {
@@ -23,11 +23,11 @@ impl SplitNumber {
             return Self::Absent;
         };
         match self {
-            Self::Key(key) if text.is_empty() => Self::Found(key),
+            Self::Key if text.is_empty() => Self::Found,
             Self::Value(next)
                 if is_key && next == at && text.starts_with(|c: char| c.is_ascii_digit()) =>
             {
-                Self::Key(at)
+                Self::Key
             }
             _ if !is_key && text.parse::<f64>().is_ok() => Self::Value(Location {
                 column: at.column + text.len() + 1,

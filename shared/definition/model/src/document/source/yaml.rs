@@ -12,8 +12,13 @@ use super::{
     limits::Budget,
     line_index::LineIndex,
     parse::{Located, field_path},
+    scalar::has_prefix,
     split_number::SplitNumber,
 };
+use crate::{codes::NoticeCode, violation::Notice};
+
+/// Maximum number of notices per document.
+const NOTICES_MAX: usize = 20;
 
 /// The key that merges other objects into its own (yaml.org/type/merge).
 const MERGE_KEY: &str = "<<";
@@ -89,6 +94,7 @@ struct Loader {
     first_line: Option<usize>,
     index: LineIndex,
     split_number: SplitNumber,
+    notices: Vec<Notice>,
 }
 
 impl Loader {
@@ -103,6 +109,7 @@ impl Loader {
             first_line: None,
             index: LineIndex::default(),
             split_number: SplitNumber::Absent,
+            notices: Vec::new(),
         }
     }
 
@@ -117,7 +124,7 @@ impl Loader {
             self.first_line.get_or_insert(location.line);
             self.record_line(&event, location.line);
         }
-        self.reject_split_number(&event, location)?;
+        self.check_split_number(&event, location);
         match event {
             Event::Scalar(text, style, anchor, tag) => {
                 let value = match self.pending_path() {
@@ -161,26 +168,27 @@ impl Loader {
         }
     }
 
-    fn reject_split_number(
-        &mut self,
-        event: &Event<'_>,
-        location: Location,
-    ) -> Result<(), SourceError> {
+    fn check_split_number(&mut self, event: &Event<'_>, location: Location) {
         let is_key = matches!(
             self.open.last(),
             Some(OpenCollection::Object { key: None, .. })
         );
         self.split_number = self.split_number.after(event, is_key, location);
-        if let SplitNumber::Found(at) = self.split_number
-            && self.options.keeps_spelling
+        if matches!(self.split_number, SplitNumber::Found)
             && let Some(OpenCollection::Object { fields, path, .. }) = self.open.last()
             && let Some(name) = fields.keys().next_back()
         {
-            let expected = "a number such as 0.15 or 1000, or a text in quotes";
-            let error = SourceError::new(at, "a number with a comma", expected);
-            return Err(error.at(&field_path(path, name)));
+            let path = field_path(path, name);
+            self.warn(&path, "the number ends at its comma");
         }
-        Ok(())
+    }
+
+    /// The message does not quote the number, which may be a secret.
+    fn warn(&mut self, path: &str, message: &str) {
+        if self.notices.len() < NOTICES_MAX {
+            self.notices
+                .push(Notice::new(NoticeCode::AmbiguousNumber, path, message));
+        }
     }
 
     /// Records where a list item or a key begins.
@@ -287,10 +295,19 @@ impl Loader {
             (Some("str"), _) | (None, _) if kind.is_some() || style != ScalarStyle::Plain => {
                 Ok(Value::from(text))
             }
-            _ => self
-                .options
-                .scalar(text, path)
-                .map_err(|expected| SourceError::new(location, text, expected)),
+            _ => {
+                let value = self
+                    .options
+                    .scalar(text, path)
+                    .map_err(|expected| SourceError::new(location, text, expected))?;
+                if value.is_number() && !value.is_f64() && has_prefix(text) {
+                    self.warn(
+                        path,
+                        "the number loses its leading zeros, plus sign or base",
+                    );
+                }
+                Ok(value)
+            }
         }
     }
 
@@ -354,7 +371,12 @@ impl Loader {
             None => {
                 let line = self.first_line.take().unwrap_or(location.line);
                 let index = std::mem::take(&mut self.index);
-                self.root = Some(Located { value, line, index });
+                self.root = Some(Located {
+                    value,
+                    line,
+                    index,
+                    notices: std::mem::take(&mut self.notices),
+                });
             }
             Some(OpenCollection::List {
                 items, height: own, ..
