@@ -59,10 +59,7 @@ impl<'a> Findings<'a> {
 
     /// Reports the notices that describe a difference. The others are advice, which holds in Gravitee too.
     pub(super) fn notices(&mut self, notices: &[Notice]) {
-        for notice in notices
-            .iter()
-            .filter(|notice| is_difference(notice.code) && !is_ignored_protection(notice))
-        {
+        for notice in notices.iter().filter(|notice| is_difference(notice.code)) {
             let message = format!(
                 "{}. {}",
                 notice.message.trim_end_matches('.'),
@@ -77,11 +74,6 @@ impl<'a> Findings<'a> {
     }
 }
 
-/// Returns whether edges would ignore a protective setting. The same code also warns that an expression may have no value.
-pub(super) fn is_ignored_protection(notice: &Notice) -> bool {
-    notice.code == NoticeCode::NotEnforced && !notice.message.ends_with("if its value is absent")
-}
-
 fn is_difference(code: NoticeCode) -> bool {
     matches!(
         code,
@@ -91,7 +83,7 @@ fn is_difference(code: NoticeCode) -> bool {
             | NoticeCode::LeftOut
             | NoticeCode::MisplacedStep
             | NoticeCode::NoEffect
-            | NoticeCode::NotEnforced
+            | NoticeCode::OptionalBlacklist
             | NoticeCode::PageLeftOut
             | NoticeCode::UnknownField
             | NoticeCode::UnknownProperty

@@ -16,4 +16,6 @@ mod properties;
 mod tests;
 mod versions;
 
-pub(crate) use self::{api::translate, dependencies::WAITS_FOR_ASSET};
+pub(crate) use self::{
+    api::translate, dependencies::WAITS_FOR_ASSET, properties::ENCRYPTED_PROPERTY,
+};

@@ -69,6 +69,7 @@ pub(super) fn map(
         if page
             .get("source")
             .is_some_and(|source| !text(source, "type").is_empty())
+            && !text(page, "content").is_empty()
         {
             let message = format!(
                 "the page {:?} keeps its content, and is never fetched again: update it with `tidegate apply`",

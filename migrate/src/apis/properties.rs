@@ -12,6 +12,9 @@ use super::{
     json::{list_mut, set, text},
 };
 
+/// The code of the finding that a property stays encrypted.
+pub(crate) const ENCRYPTED_PROPERTY: &str = "encrypted-property";
+
 /// Decrypts the properties of a definition, and marks them for the node to encrypt. One that stays encrypted blocks
 /// the deployment.
 pub(super) fn decrypt(
@@ -35,7 +38,7 @@ pub(super) fn decrypt(
                 "{cause} the property {:?}: set GRAVITEE_ENCRYPTION_SECRET to `api.properties.encryption.secret` of gravitee.yml",
                 text(property, "key")
             );
-            findings.needs_work("encrypted-property", "properties", &message);
+            findings.needs_work(ENCRYPTED_PROPERTY, "properties", &message);
             continue;
         };
         set(property, "value", value);

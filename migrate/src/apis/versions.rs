@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 use tidegate_migration_item::{Deployed, Secret};
-use tidegate_model::{Notice, Violation};
+use tidegate_model::{Notice, NoticeCode, Violation};
 
-use super::findings::{Findings, is_ignored_protection};
+use super::findings::Findings;
 
 /// A version that can be stored.
 pub(super) struct Version {
@@ -21,7 +21,7 @@ impl Version {
     pub(super) fn new(document: Value, mut blockers: Vec<Violation>, notices: &[Notice]) -> Self {
         let ignored = notices
             .iter()
-            .filter(|notice| is_ignored_protection(notice));
+            .filter(|notice| notice.code == NoticeCode::NotEnforced);
         blockers.extend(ignored.map(|notice| {
             Violation::with_reason(
                 notice.path.as_str(),

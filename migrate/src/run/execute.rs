@@ -1,5 +1,7 @@
 //! Sends the calls of a run in their order.
 
+use std::collections::BTreeSet;
+
 use futures::{StreamExt as _, stream};
 use tidegate_migration_item::{Item, ItemKind};
 use tidegate_proto::admin::v1::{migrate_item_request::Action, migrate_item_response::Outcome};
@@ -7,10 +9,12 @@ use tidegate_proto::admin::v1::{migrate_item_request::Action, migrate_item_respo
 use super::{
     migration::Migration,
     outage::ACCESS_KINDS,
+    plan_changes::PlanChange,
     responses,
     target::{Call, Target},
 };
 use crate::{
+    output::{Finding, Severity},
     progress::{Phase, Progress},
     report::Report,
 };
@@ -45,19 +49,35 @@ struct Run<'a, T> {
 
 impl<'a, T: Target> Run<'a, T> {
     async fn all(&mut self) -> Result<(), T::Error> {
+        let migration = self.migration;
+        let of_kind = move |kind: ItemKind| {
+            migration
+                .items
+                .iter()
+                .filter(move |item| item.key.kind == kind)
+        };
+        let changes = migration.plan_changes();
+        let deferred = changes
+            .iter()
+            .flat_map(|change| change.ended.iter().chain([&change.api]));
+        let deferred = BTreeSet::from_iter(deferred.map(|item| &item.key));
         for &kind in ItemKind::ALL.iter().rev() {
-            let mut calls = self.item_calls(kind, Action::Restrict);
-            calls.retain(|call| self.migration.records.contains_key(call.key));
-            self.send(Phase::Restrict, calls, false).await?;
+            self.restrict(of_kind(kind).filter(|item| !deferred.contains(&item.key)))
+                .await?;
         }
         for kind in ACCESS_KINDS {
             self.remove(kind).await?;
         }
         for &kind in ItemKind::ALL {
-            // An object can need a path or a client ID that a later one of its kind gives up.
-            let calls = self.item_calls(kind, Action::Put);
-            let failed = self.send(Phase::Put, calls, true).await?;
-            self.send(Phase::Put, failed, false).await?;
+            if !matches!(kind, ItemKind::Api | ItemKind::Subscription) {
+                self.put(of_kind(kind)).await?;
+            }
+        }
+        for change in &changes {
+            self.change_plans(change).await?;
+        }
+        for kind in [ItemKind::Api, ItemKind::Subscription] {
+            self.put(of_kind(kind)).await?;
         }
         // Only now have the APIs stopped referring to these.
         for &kind in ItemKind::ALL.iter().rev() {
@@ -68,20 +88,68 @@ impl<'a, T: Target> Run<'a, T> {
         Ok(())
     }
 
-    fn item_calls(&self, kind: ItemKind, action: Action) -> Vec<Call<'a>> {
-        let migration = self.migration;
-        let call = |item: &'a Item| Call {
+    /// What fails here is tried again, and reported, with the rest of its kind.
+    async fn change_plans(&mut self, change: &PlanChange<'a>) -> Result<(), T::Error> {
+        self.restrict(change.ended.iter().copied()).await?;
+        self.restrict([change.api]).await?;
+        let api = vec![self.call(change.api, Action::Put)];
+        if self.send(Phase::Put, api, true).await?.is_empty() {
+            let calls = Vec::from_iter(
+                change
+                    .accepted
+                    .iter()
+                    .map(|item| self.call(item, Action::Put)),
+            );
+            self.send(Phase::Put, calls, true).await?;
+        }
+        Ok(())
+    }
+
+    async fn restrict(
+        &mut self,
+        items: impl IntoIterator<Item = &'a Item>,
+    ) -> Result<(), T::Error> {
+        let mut calls = Vec::from_iter(
+            items
+                .into_iter()
+                .map(|item| self.call(item, Action::Restrict)),
+        );
+        calls.retain(|call| self.migration.records.contains_key(call.key));
+        self.send(Phase::Restrict, calls, false).await.map(drop)
+    }
+
+    async fn put(&mut self, items: impl Iterator<Item = &'a Item>) -> Result<(), T::Error> {
+        let mut calls = Vec::new();
+        for item in items {
+            if self.migration.waits_for_plan(item, &self.report) {
+                let message = "it keeps its earlier plan until its API is updated";
+                let finding = Finding::new(
+                    &item.key,
+                    Severity::NeedsWork,
+                    "waits-for-plan",
+                    "plan",
+                    message,
+                );
+                let entry = self.report.entry(&item.key);
+                entry.outcome = crate::report::Outcome::Failed;
+                entry.findings.push(finding);
+            } else {
+                calls.push(self.call(item, Action::Put));
+            }
+        }
+        // An object can need a path or a client ID that a later one of its kind gives up.
+        let failed = self.send(Phase::Put, calls, true).await?;
+        self.send(Phase::Put, failed, false).await.map(drop)
+    }
+
+    fn call(&self, item: &'a Item, action: Action) -> Call<'a> {
+        Call {
             action,
             key: &item.key,
             item: Some(item),
-            overwrite: migration.overwrites.contains(&item.key),
-        };
-        migration
-            .items
-            .iter()
-            .filter(|item| item.key.kind == kind)
-            .map(call)
-            .collect()
+            overwrite: self.migration.overwrites.contains(&item.key),
+            keep_running: self.migration.keeps_running(item),
+        }
     }
 
     async fn remove(&mut self, kind: ItemKind) -> Result<(), T::Error> {
@@ -92,6 +160,7 @@ impl<'a, T: Target> Run<'a, T> {
             key,
             item: None,
             overwrite: false,
+            keep_running: false,
         });
         self.send(Phase::Remove, calls.collect(), false).await?;
         Ok(())

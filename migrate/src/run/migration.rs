@@ -9,7 +9,7 @@ use super::target::Inventory;
 use crate::{
     output::Output,
     report::{Outcome, Report},
-    source::{Installation, Unread},
+    source::Installation,
 };
 
 /// A run that has changed nothing yet.
@@ -50,13 +50,15 @@ impl Migration {
         }
         let mut records = inventory.records;
         records.retain(|_, record| !record.is_removed);
-        let mut removals = BTreeSet::new();
-        for (key, record) in records.iter().filter(|(key, _)| !translated.contains(key)) {
-            if !source
+        let unread = BTreeSet::from_iter(
+            source
                 .unread
                 .iter()
-                .any(|unread| covers(unread, key, record))
-            {
+                .map(|it| (it.kind, it.id.as_deref(), it.api.as_deref())),
+        );
+        let mut removals = BTreeSet::new();
+        for (key, record) in records.iter().filter(|(key, _)| !translated.contains(key)) {
+            if !is_unread(&unread, key, record) {
                 removals.insert(key.clone());
                 planned.entry(key).outcome = Outcome::Planned;
             }
@@ -112,9 +114,17 @@ impl Migration {
 }
 
 /// Returns whether a failure to read explains why a migrated object is absent.
-fn covers(unread: &Unread, key: &ItemKey, record: &MigratedObject) -> bool {
-    let is_its_source = |id: &str| key.id == id || key.source_group() == Some(id);
-    unread.kind == key.kind
-        && unread.id.as_deref().is_none_or(is_its_source)
-        && unread.api.as_ref().is_none_or(|api| *api == record.api_id)
+fn is_unread<'a>(
+    unread: &BTreeSet<(ItemKind, Option<&'a str>, Option<&'a str>)>,
+    key: &'a ItemKey,
+    record: &'a MigratedObject,
+) -> bool {
+    let (ids, apis) = (
+        [None, Some(key.id.as_str()), key.source_group()],
+        [None, Some(record.api_id.as_str())],
+    );
+    ids.iter().any(|&id| {
+        apis.iter()
+            .any(|&api| unread.contains(&(key.kind, id, api)))
+    })
 }

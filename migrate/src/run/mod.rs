@@ -1,10 +1,11 @@
 //! Brings a cluster up to date with the translated items.
 //!
-//! Access is withdrawn before any is given, so a run that ends early leaves no more access than either state has.
+//! Access is withdrawn before any is given. Only an API that closes a plan waits until its callers can move to another.
 
 mod execute;
 mod migration;
 mod outage;
+mod plan_changes;
 mod responses;
 mod target;
 #[cfg(test)]

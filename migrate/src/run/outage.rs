@@ -6,7 +6,7 @@ use tidegate_migration_item::{Body, Item, ItemKey, ItemKind};
 
 use super::migration::Migration;
 use crate::{
-    apis::WAITS_FOR_ASSET,
+    apis::{ENCRYPTED_PROPERTY, WAITS_FOR_ASSET},
     output::{Finding, Severity},
 };
 
@@ -51,6 +51,30 @@ impl Migration {
             .into_iter()
             .filter_map(|kind| among(kind, false).or_else(|| among(kind, true)))
             .collect()
+    }
+
+    /// Returns the names of the running APIs that would stop with properties that were not decrypted.
+    #[must_use]
+    pub fn undecrypted_apis(&self) -> Vec<String> {
+        let is_undecrypted = |item: &&Item| {
+            self.has_finding(&item.key, |finding| finding.code == ENCRYPTED_PROPERTY)
+                && self.would_stop(item)
+        };
+        self.items
+            .iter()
+            .filter(is_undecrypted)
+            .map(|item| item.name.clone())
+            .collect()
+    }
+
+    /// Returns whether an API runs, and [`Self::outages`] counts on it to go on.
+    pub(super) fn keeps_running(&self, item: &Item) -> bool {
+        item.key.kind == ItemKind::Api
+            && self
+                .records
+                .get(&item.key)
+                .is_some_and(|record| record.is_active)
+            && !self.would_stop(item)
     }
 
     fn would_stop(&self, item: &Item) -> bool {

@@ -1,6 +1,7 @@
 //! Combines the responses for one object into its entry of the report.
 
 use tidegate_migration_item::ItemKind;
+use tidegate_model::NoticeCode;
 use tidegate_proto::admin::v1::{
     MigrateItemResponse, MigratedObject, Notice, migrate_item_request::Action,
     migrate_item_response::Outcome as Reported,
@@ -70,7 +71,13 @@ fn add(entry: &mut Entry, severity: Severity, notices: &[Notice]) {
             remedy => format!("{}. {remedy}", notice.message.trim_end_matches('.')),
         };
         let finding = Finding::new(&entry.key, severity, &notice.code, &notice.path, message);
-        if !entry.findings.contains(&finding) {
+        // Translation and the node word the same page differently.
+        let is_page = finding.code == NoticeCode::PageLeftOut.as_str();
+        let is_same = |known: &Finding| {
+            *known == finding
+                || (is_page && known.code == finding.code && known.path == finding.path)
+        };
+        if !entry.findings.iter().any(is_same) {
             entry.findings.push(finding);
         }
     }

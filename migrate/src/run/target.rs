@@ -20,6 +20,8 @@ pub struct Call<'a> {
     pub item: Option<&'a Item>,
     /// Whether the item replaces an edit that was made here.
     pub overwrite: bool,
+    /// Whether a running API keeps its earlier version if the cluster rejects the item.
+    pub keep_running: bool,
 }
 
 /// Sends calls to a cluster, and retries them.

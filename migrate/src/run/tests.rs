@@ -1,12 +1,13 @@
 use std::cell::RefCell;
 
 use tidegate_migration_item::{
-    Body, Item, ItemKey,
+    ApiBody, Body, Deployed, Exposure, Item, ItemKey,
     ItemKind::{self, Api, Dictionary, Group, Subscription, User},
-    UserBody,
+    Secret, SubscriptionBody, SubscriptionState, UserBody,
 };
 use tidegate_proto::admin::v1::{
-    MigrateItemResponse, MigratedObject, migrate_item_response::Outcome as Reported,
+    MigrateItemResponse, MigratedObject, Notice, migrate_item_request::Action,
+    migrate_item_response::Outcome as Reported,
 };
 
 use super::{Call, Inventory, Migration, OverwriteError, Target};
@@ -218,4 +219,90 @@ fn an_overwrite_selects_exactly_one_object() {
         run.overwrite(selector).unwrap();
     }
     assert_eq!(Vec::from_iter(run.overwrites), [ItemKey::new(Api, "a")]);
+}
+
+/// The API `a` closes the plan `old`, from which one subscription has moved.
+fn closing_a_plan() -> Migration {
+    let all = [
+        (Api, "other"),
+        (Api, "a"),
+        (Subscription, "ended"),
+        (Subscription, "moved"),
+    ];
+    let mut run = migration(&all, &all, Vec::new());
+    run.items[1].body = Body::Api(ApiBody {
+        draft: Secret::default(),
+        deployed: Deployed::Draft,
+        exposure: Exposure {
+            is_started: true,
+            ..Exposure::default()
+        },
+    });
+    for (index, plan, state) in [
+        (2, "old", SubscriptionState::Closed),
+        (3, "new", SubscriptionState::Accepted),
+    ] {
+        run.items[index].body = Body::Subscription(SubscriptionBody {
+            api_id: "a".to_owned(),
+            plan_id: plan.to_owned(),
+            state,
+            ..SubscriptionBody::default()
+        });
+    }
+    run.records
+        .get_mut(&ItemKey::new(Api, "a"))
+        .unwrap()
+        .plan_ids
+        .push("old".to_owned());
+    run
+}
+
+#[tokio::test]
+async fn a_plan_closes_right_before_its_callers_move() {
+    let (_, calls) = execute(closing_a_plan(), &[Reported::Updated; 7]).await;
+    assert_eq!(
+        calls,
+        "Restrict moved, Restrict other, Restrict ended, Restrict a, Put a, Put moved, Put other"
+    );
+}
+
+#[tokio::test]
+async fn callers_do_not_move_to_a_plan_that_was_not_deployed() {
+    let (report, calls) = execute(closing_a_plan(), &[Reported::Failed; 20]).await;
+    assert!(!calls.contains("Put moved"), "{calls}");
+    assert_eq!(
+        report.entries[&ItemKey::new(Subscription, "moved")].findings[0].code,
+        "waits-for-plan"
+    );
+}
+
+#[test]
+fn a_page_that_is_left_out_is_reported_once() {
+    let (key, mut report) = (ItemKey::new(Api, "a"), Report::default());
+    let entry = report.entry(&key);
+    entry.findings.push(Finding::new(
+        &key,
+        Severity::Differs,
+        "page-left-out",
+        "pages[0]",
+        "a link",
+    ));
+    let notices = ["pages[0]", "pages[1]"].map(|path| Notice {
+        code: "page-left-out".to_owned(),
+        path: path.to_owned(),
+        ..Notice::default()
+    });
+    let call = Call {
+        action: Action::Put,
+        key: &key,
+        item: None,
+        overwrite: false,
+        keep_running: false,
+    };
+    let response = MigrateItemResponse {
+        notices: notices.into(),
+        ..MigrateItemResponse::default()
+    };
+    super::responses::record(entry, call, None, &response);
+    assert_eq!(entry.findings.len(), 2);
 }

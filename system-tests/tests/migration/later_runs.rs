@@ -12,9 +12,22 @@ use super::{
 fn changes_and_revocations_arrive_and_edits_stay() -> anyhow::Result<()> {
     let migration = Migration::start()?;
     migration.run(&[], 0)?;
+    lose_the_secret(&migration)?;
     change_there(&migration).context("after changes in Gravitee")?;
     change_both(&migration).context("after changes on both sides")?;
     stop_everything(&migration).context("after Gravitee has stopped its APIs")
+}
+
+fn lose_the_secret(migration: &Migration) -> anyhow::Result<()> {
+    const SECRET: &str = "GRAVITEE_ENCRYPTION_SECRET";
+    let (before, mut command) = (
+        migration.last_audit_record()?,
+        migration.command(&["--yes"]),
+    );
+    fails(command.env_remove(SECRET), "missing or wrong")?;
+    fails(command.env(SECRET, "x".repeat(32)), "missing or wrong")?;
+    assert_eq!(migration.last_audit_record()?, before);
+    Ok(())
 }
 
 fn change_there(migration: &Migration) -> anyhow::Result<()> {

@@ -63,11 +63,29 @@ pub(crate) async fn run(global: &Global, args: &MigrateArgs) -> Result<(), Failu
             .overwrite(name)
             .map_err(|error| Failure::usage(format!("--overwrite: {error}")))?;
     }
+    require_secret(&migration.undecrypted_apis())?;
     confirm(global, &migration.outages())?;
     let (report, failure) = migration
         .execute(&target, &ProgressDisplay::default())
         .await;
     finish(global, args, &report, failure)
+}
+
+fn require_secret(undecrypted: &[String]) -> Result<(), Failure> {
+    if undecrypted.is_empty() {
+        return Ok(());
+    }
+    Err(Failure::failed(format!(
+        "the encryption secret is missing or wrong, which would stop these APIs: {}\n\
+         nothing was changed: set GRAVITEE_ENCRYPTION_SECRET or --encryption-secret-file, or stop them first",
+        some_of(undecrypted)
+    )))
+}
+
+fn some_of(names: &[String]) -> String {
+    let shown = output::printable(&names[..names.len().min(NAMES_MAX)].join(", "));
+    let more = if names.len() > NAMES_MAX { ", …" } else { "" };
+    format!("{shown}{more}")
 }
 
 fn confirm(global: &Global, outages: &[Outage]) -> Result<(), Failure> {
@@ -78,13 +96,8 @@ fn confirm(global: &Global, outages: &[Outage]) -> Result<(), Failure> {
         "warning: these are gone or stopped in Gravitee, or can no longer move (--dry-run shows why):",
     );
     for Outage { kind, names, total } in outages {
-        let count = names.len();
-        let shown = output::printable(&names[..count.min(NAMES_MAX)].join(", "));
-        let more = if count > NAMES_MAX { ", …" } else { "" };
-        output::note(&format!(
-            "  {count} of {total} {}: {shown}{more}",
-            plural(*kind)
-        ));
+        let (count, shown) = (names.len(), some_of(names));
+        output::note(&format!("  {count} of {total} {}: {shown}", plural(*kind)));
     }
     output::require_confirmation(global, "remove or stop them here too")
 }

@@ -158,6 +158,7 @@ impl Target for ClusterTarget<'_> {
             id: call.key.id.clone(),
             item: item.into(),
             overwrite: call.overwrite && call.action == Action::Put,
+            keep_running: call.keep_running,
         };
         match self
             .session

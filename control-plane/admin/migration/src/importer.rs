@@ -42,6 +42,11 @@ pub(crate) trait Importer: Send + Sync {
     /// Takes away all access, in a way that a later `put` can undo.
     fn close(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError>;
 
+    /// Takes away the access that depends on the later steps of a put, and keeps what the first has stored.
+    fn stop(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        self.close(cx, id)
+    }
+
     /// Deletes a closed object, or ends it for good.
     fn remove(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError>;
 }

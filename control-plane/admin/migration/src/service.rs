@@ -14,7 +14,7 @@ use tidegate_proto::admin::v1::{
     MigrateItemRequest, MigrateItemResponse, MigratedObject, migrate_item_request::Action,
     migration_service_server,
 };
-use tidegate_state::{ApplicationId, EnvironmentId, StateReader, level};
+use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader, level};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -125,7 +125,19 @@ fn list(
     )?;
     let mut objects = Vec::new();
     for Migrated { record, object, .. } in found.items {
+        let live = match kind {
+            ItemKind::Api => lookup::live_object(
+                state,
+                &migration.environment,
+                &ApiId::unchecked(&record.local_id),
+            )?,
+            _ => None,
+        };
         objects.push(MigratedObject {
+            plan_ids: lookup::plans_in(live.as_ref())
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
             is_removed: object.is_none() || record.status == record::Status::Removed,
             is_active: object.is_some_and(|it| it.is_active),
             is_edited: shows_edits
@@ -245,6 +257,7 @@ impl migration_service_server::MigrationService for MigrationService {
             Ok(Arc::new(Job {
                 migration,
                 task,
+                keeps_running: body.keep_running,
                 item,
             }))
         });

@@ -24,6 +24,8 @@ pub(crate) struct Fixture {
     pub cluster: Cluster,
     pub files: FileSettings,
     pub source: Source,
+    /// The number of transactions that jobs have committed.
+    pub commits: usize,
 }
 
 impl Default for Fixture {
@@ -43,6 +45,7 @@ impl Fixture {
                 domains: None,
             },
             source: Source::default(),
+            commits: 0,
         }
     }
 
@@ -64,20 +67,21 @@ impl Fixture {
         task: Task,
         item: &Item,
     ) -> MigrateItemResponse {
-        let (job, mut progress) = (self.job(task, item), Progress::new(task));
+        let job = self.job(task, item);
+        self.run_job(importer, &job)
+    }
+
+    pub(crate) fn run_job(&mut self, importer: &dyn Importer, job: &Job) -> MigrateItemResponse {
+        let mut progress = Progress::new(job.task);
         while let Some(stage) = progress.next_stage() {
             let state = &self.cluster.state;
-            let write = driver::prepare(
-                &job,
-                importer,
-                stage,
-                state,
-                &Principal::unrestricted(state),
-            );
+            let write =
+                driver::prepare(job, importer, stage, state, &Principal::unrestricted(state));
             let result = write.map(|write| {
                 let response = write.response.clone();
                 if !write.ops.is_empty() {
                     self.cluster.commit(write);
+                    self.commits += 1;
                 }
                 Committed {
                     response,
@@ -118,6 +122,7 @@ impl Fixture {
                 source: self.source.clone(),
             },
             task,
+            keeps_running: false,
             item: item.clone(),
         }
     }

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use strum::{Display, EnumString, VariantArray};
 
-/// The kinds of objects, in the order in which they are stored. An object refers to no later kind.
+/// The kinds of objects. An object refers to no later kind.
 #[derive(
     Clone,
     Copy,

@@ -1,5 +1,8 @@
 //! Stores an API with its pages, and deploys the version that Gravitee runs.
 
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tidegate_control_admin_core::{
     AdminError,
@@ -12,11 +15,28 @@ use tidegate_model::{ErrorCode, Kind, NoticeCode, deployed_part::deployed_part};
 use tidegate_sealing::{PropertyRef, SealingKey};
 use tidegate_state::{ApiId, PlanId, ResourceKind, op::DeleteApi, query};
 
-use super::{assets, documents, pages, restrict, stored};
+use super::{assets, documents, media, pages, restrict, stored};
 use crate::importer::{Context, Importer};
 
-/// Its memo is the `Exposure` of the last run.
 pub(crate) struct Apis;
+
+/// What the last run has brought.
+#[derive(Default, Serialize, Deserialize)]
+struct Memo {
+    exposure: Exposure,
+    /// The hashes of the files.
+    media: BTreeSet<String>,
+}
+
+impl Memo {
+    fn of(cx: &Context<'_>) -> Result<Self, AdminError> {
+        Option::<Self>::deserialize(&cx.memo)
+            .map(Option::unwrap_or_default)
+            .map_err(|error| {
+                AdminError::Internal(format!("the migration record of {}: {error}", cx.key))
+            })
+    }
+}
 
 impl Importer for Apis {
     fn local_id(&self, item: &Item) -> String {
@@ -46,9 +66,18 @@ impl Importer for Apis {
     fn put(&self, cx: &mut Context<'_>, item: &Item, step: u32) -> Result<(), AdminError> {
         let (id, body) = (item.key.id.as_str(), body_of(item)?);
         if step == 0 {
-            cx.memo = json!(body.exposure);
+            let before = Memo::of(cx)?;
+            let now = Memo {
+                exposure: body.exposure.clone(),
+                media: media::hashes(&body.draft.0),
+            };
+            cx.memo = json!(now);
             store(cx, id, first_version(body), body)?;
-            return pages::delete_unlisted(cx, id);
+            pages::delete_unlisted(cx, id)?;
+            return before
+                .media
+                .difference(&now.media)
+                .try_for_each(|hash| media::delete(cx, id, hash));
         }
         if !body.deployed.is_deployable() {
             return stored::stop(cx, id);
@@ -66,16 +95,19 @@ impl Importer for Apis {
 
     fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError> {
         let now = &body_of(item)?.exposure;
-        let before: Exposure = serde_json::from_value(cx.memo.clone()).map_err(|error| {
-            AdminError::Internal(format!("the migration record of API {id}: {error}"))
-        })?;
-        restrict::narrow(cx, id, &before, now)?;
-        cx.memo = json!(now);
+        let mut memo = Memo::of(cx)?;
+        restrict::narrow(cx, id, &memo.exposure, now)?;
+        memo.exposure.clone_from(now);
+        cx.memo = json!(memo);
         Ok(())
     }
 
     fn close(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
         restrict::close(cx, id)
+    }
+
+    fn stop(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        stored::stop(cx, id)
     }
 
     fn remove(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {

@@ -7,6 +7,7 @@ mod api;
 mod assets;
 mod categories;
 mod documents;
+mod media;
 mod pages;
 mod restrict;
 mod stored;

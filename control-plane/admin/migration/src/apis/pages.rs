@@ -46,7 +46,8 @@ pub(super) fn delete_unlisted(cx: &mut Context<'_>, api: &str) -> Result<(), Adm
         let deleted = resource::delete(&cx.after, &mut write, cx.environment, KIND, &found);
         match documents::rejection(deleted)? {
             None => cx.merge(write)?,
-            Some(cause) => cx.needs_work("page-not-deleted", "pages", cause),
+            // The restriction has hidden it.
+            Some(cause) => cx.differs("page-not-deleted", "pages", cause),
         }
     }
     Ok(())

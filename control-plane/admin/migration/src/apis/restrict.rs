@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use tidegate_control_admin_apis::apis::restored;
 use tidegate_control_admin_core::{
-    AdminError,
+    AdminError, DraftSummary,
     definition::{PlanStage, plan_id, set_fields, text, texts},
     environment_settings::EnvironmentSettings,
     lookup,
 };
 use tidegate_migration_item::{Exposure, PlanExposure};
-use tidegate_model::{Kind, deployed_part::deployed_part};
+use tidegate_model::{Kind, api::SecurityKind, deployed_part::deployed_part};
 
 use super::{documents, pages, stored};
 use crate::importer::Context;
@@ -107,6 +107,14 @@ fn withdraw_plans(
     is_closed: impl Fn(&str) -> bool,
 ) -> Result<(), AdminError> {
     let record = stored::get(cx, id)?;
+    let summary = DraftSummary::of(&record)?;
+    // Any other plan ends with its subscriptions, and the put that follows deploys its successor at the same time.
+    let needs_deployment = |plan: &str| {
+        cx.is_edited
+            || summary
+                .plan(plan)
+                .is_none_or(|plan| plan.security == SecurityKind::KeyLess.as_str())
+    };
     // They differ during a rollout.
     let running = [
         lookup::live_object(&cx.after, cx.environment, &record.id)?,
@@ -115,7 +123,7 @@ fn withdraw_plans(
     if !running
         .iter()
         .flat_map(|object| lookup::plans_in(object.as_ref()))
-        .any(|plan| is_closed(plan.as_str()))
+        .any(|plan| is_closed(plan.as_str()) && needs_deployment(plan.as_str()))
     {
         return Ok(());
     }

@@ -6,6 +6,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_admin_portal::{
     categories::Categories as CategoryHooks,
+    media,
     pages::{Pages, all_of},
 };
 use tidegate_migration_item::{
@@ -16,7 +17,7 @@ use tidegate_model::{ApiId, ApiObject, Kind, page::Page};
 use tidegate_proto::admin::v1::{MigrateItemResponse, migrate_item_response::Outcome};
 
 use super::{Apis, Assets, Categories, documents};
-use crate::testing::Fixture;
+use crate::{driver::Task, testing::Fixture};
 
 const ID: &ApiId = &ApiId::from_static("orders");
 const KINDS: Registry = Registry(&[
@@ -240,4 +241,79 @@ fn what_is_gone_from_gravitee_is_deleted() {
     );
     assert_outcome(&fixture.remove(&Apis, &orders.key), Outcome::Removed);
     assert!(live(&fixture).is_none());
+}
+
+fn without_dictionary(item: Item) -> Item {
+    Item {
+        needs: vec![ItemKey::new(ItemKind::Dictionary, "missing")],
+        ..item
+    }
+}
+
+#[test]
+fn a_rejected_update_stops_an_api_only_if_the_command_has_foreseen_that() {
+    let next = without_dictionary(api(|body| {
+        body.deployed = Deployed::Draft;
+        body.exposure.plans.remove("gold");
+    }));
+    for keeps_running in [true, false] {
+        let mut fixture = migrated(&api(|_| {}));
+        fixture.restrict(&Apis, &next);
+        let mut job = fixture.job(Task::Put, &next);
+        job.keeps_running = keeps_running;
+        let response = fixture.run_job(&Apis, &job);
+        assert_outcome(&response, Outcome::Failed);
+        let is_reported = response
+            .problems
+            .iter()
+            .any(|it| it.code == "outdated-version");
+        let running = live(&fixture).unwrap();
+        assert_eq!([running.started, is_reported], [keeps_running; 2]);
+        assert_eq!(running.deployment_number, 1);
+    }
+}
+
+#[test]
+fn a_repeated_failure_writes_nothing() {
+    for failing in [
+        without_dictionary(api(|_| {})),
+        api(|body| body.draft.0["listeners"] = json!([])),
+    ] {
+        let mut fixture = Fixture::new(KINDS);
+        let problems = fixture.put(&Apis, &failing).problems;
+        let commits = fixture.commits;
+        fixture.restrict(&Apis, &failing);
+        assert_eq!(fixture.put(&Apis, &failing).problems, problems);
+        assert_eq!(fixture.commits, commits, "{problems:?}");
+    }
+}
+
+#[test]
+fn a_file_that_gravitee_has_deleted_goes_and_an_upload_stays() {
+    let first =
+        api(|body| body.draft.0["apiMedia"] = json!([{"fileName": "old.txt", "data": "b2xk"}]));
+    let mut fixture = migrated(&first);
+    let mut upload = tidegate_control_admin_core::PreparedWrite::default();
+    let mine = media::put(
+        &fixture.cluster.state,
+        &mut upload,
+        ENV,
+        Some("orders"),
+        "mine.txt",
+        "mine".into(),
+    )
+    .unwrap();
+    fixture.cluster.commit(upload);
+    assert_eq!(
+        media::of_api(&fixture.cluster.state, ENV, ID)
+            .unwrap()
+            .len(),
+        2
+    );
+    fixture.restrict(&Apis, &api(|_| {}));
+    assert_outcome(&fixture.put(&Apis, &api(|_| {})), Outcome::Updated);
+    assert_eq!(
+        media::of_api(&fixture.cluster.state, ENV, ID).unwrap(),
+        [mine]
+    );
 }

@@ -1,12 +1,12 @@
 //! One call about one object.
 
-use serde::Serialize;
 use serde_json::Value;
-use tidegate_control_access::{Principal, encode};
+use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{AdminError, PreparedWrite, WriteCall};
 use tidegate_migration_item::{Item, ItemKey, ItemKind};
 use tidegate_state::{EnvironmentId, Overlay, StateReader};
 
+use super::digest::Digest;
 use crate::{
     importer::{Context, FileSettings, Importer},
     record::{Record, Source},
@@ -26,6 +26,8 @@ pub(crate) enum Task {
 pub(crate) struct Job {
     pub migration: Migration,
     pub task: Task,
+    /// Whether an active object stays so if a put fails.
+    pub keeps_running: bool,
     /// For a removal, an unmappable item without grants.
     pub item: Item,
 }
@@ -76,7 +78,9 @@ impl Migration {
             ItemKey::new(kind, &record.id),
         );
         let mut cx = self.context(state, &principal, &key, record.memo.clone());
-        Ok(self.observe(importer, &mut cx, &record.local_id)? != record.observed)
+        Ok(!self
+            .observe(importer, &mut cx, &record.local_id)?
+            .matches(&record.observed))
     }
 
     /// Returns the digest of an object as `cx` leaves it.
@@ -85,17 +89,9 @@ impl Migration {
         importer: &dyn Importer,
         cx: &mut Context<'_>,
         id: &str,
-    ) -> Result<String, AdminError> {
+    ) -> Result<Digest<'_>, AdminError> {
         let mut content = importer.observe(cx, id)?.unwrap_or_default();
         content.sort_all_objects();
-        self.digest(&content)
-    }
-
-    /// The digest is keyed, so that a reader of the state cannot test guesses of secrets. Its key comes from the first
-    /// cluster key: with the active one, every object would look edited after a rotation.
-    pub(super) fn digest(&self, content: &impl Serialize) -> Result<String, AdminError> {
-        let secret = self.files.keys.secret(EnvironmentId::NONE)?;
-        let key = blake3::derive_key("tidegate migration digest v1", &secret);
-        Ok(blake3::keyed_hash(&key, &encode(content)).to_string())
+        Digest::new(&self.files.keys, &content)
     }
 }

@@ -3,6 +3,7 @@
 //! A [`Job`] is one call. Its [`Progress`] names the next stage, [`prepare`] returns the transaction of that stage, and the
 //! result of the commit goes back to the progress. Every transaction leaves a state from which a later call can continue.
 
+mod digest;
 mod job;
 mod needs;
 mod progress;

@@ -86,6 +86,10 @@ impl Transaction<'_> {
     ) -> Result<PreparedWrite, AdminError> {
         let continues = step + 1 < self.importer.steps();
         self.record.status = match continues {
+            // Repeating what was stored leaves the record as it is.
+            true if outcome == Outcome::Unchanged && self.record.status == Status::Outdated => {
+                Status::Outdated
+            }
             true => Status::Incomplete,
             false if has_problems || !self.cx.problems.is_empty() => Status::Outdated,
             false => Status::Complete,
@@ -150,6 +154,6 @@ impl Transaction<'_> {
             && job
                 .migration
                 .observe(self.importer, &mut cx, &self.record.local_id)?
-                == self.observed)
+                .matches(&self.observed))
     }
 }

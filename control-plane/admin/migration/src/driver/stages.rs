@@ -55,6 +55,15 @@ pub(crate) fn prepare(
         Stage::Restrict => restrict(&mut txn)?,
         Stage::RestrictGrants => txn.reconcile_grants(Mode::Restrict)?,
         Stage::CloseOutdated if txn.local == Local::Edited || txn.is_up_to_date()? => {}
+        Stage::CloseOutdated if job.keeps_running && txn.was_active() => {
+            let message = "it keeps running its earlier version, which lacks any protection that Gravitee has added since: remove the cause and run again, or stop it";
+            txn.cx.needs_work("outdated-version", "", message);
+        }
+        // Changing the stored draft would void its review, and each run would change it back.
+        Stage::CloseOutdated if txn.record.written == txn.digest => {
+            txn.record.status = Status::Incomplete;
+            importer.stop(&mut txn.cx, &txn.record.local_id)?;
+        }
         Stage::Close | Stage::CloseOutdated => close(&mut txn)?,
         Stage::Remove => {
             importer.remove(&mut txn.cx, &txn.record.local_id)?;

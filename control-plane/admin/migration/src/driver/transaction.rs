@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_proto::admin::v1::{MigrateItemResponse, migrate_item_response::Outcome};
 use tidegate_state::StateReader;
 
-use super::job::Job;
+use super::{digest::Digest, job::Job};
 use crate::{
     grants::{self, Memo, Mode},
     importer::{Context, Importer},
@@ -59,7 +59,9 @@ impl<'a> Transaction<'a> {
             Some(before) if before.object.is_some() => {
                 record.clone_from(&before.record);
                 cx.memo.clone_from(&record.memo);
-                observed = job.migration.observe(importer, &mut cx, &record.local_id)?;
+                let digest = job.migration.observe(importer, &mut cx, &record.local_id)?;
+                digest.renew(&mut record.observed);
+                observed = digest.text;
                 cx.is_edited = observed != record.observed;
                 match cx.is_edited {
                     true => Local::Edited,
@@ -69,7 +71,9 @@ impl<'a> Transaction<'a> {
             Some(before) if before.record.status != Status::Removed => Local::Deleted,
             _ => Local::Absent,
         };
-        let digest = job.migration.digest(&(&job.item.name, &job.item.body))?;
+        let digest = Digest::new(&job.migration.files.keys, &(&job.item.name, &job.item.body))?;
+        digest.renew(&mut record.written);
+        digest.renew(&mut record.restricted);
         Ok(Self {
             job,
             importer,
@@ -77,7 +81,7 @@ impl<'a> Transaction<'a> {
             cx,
             record,
             local,
-            digest,
+            digest: digest.text,
             observed,
             before,
         })
@@ -85,6 +89,12 @@ impl<'a> Transaction<'a> {
 
     pub(super) fn has_object(&self) -> bool {
         matches!(self.local, Local::Edited | Local::AsMigrated)
+    }
+
+    /// Returns whether the object was active before the transaction.
+    pub(super) fn was_active(&self) -> bool {
+        let object = self.before.as_ref().and_then(|it| it.object);
+        object.is_some_and(|it| it.is_active)
     }
 
     /// Returns whether a run has stored all of this item, and none has restricted the object since.
@@ -122,18 +132,17 @@ impl<'a> Transaction<'a> {
         if self.has_object() {
             let (key, id) = (self.cx.key, &self.record.local_id);
             if !self.cx.write.ops.is_empty() {
-                let before = self.before.as_ref().and_then(|it| it.object);
                 let after = objects::find(&self.cx.after, self.cx.environment, key.kind, id)?;
-                stopped =
-                    before.is_some_and(|it| it.is_active) && !after.is_some_and(|it| it.is_active);
+                stopped = self.was_active() && !after.is_some_and(|it| it.is_active);
             }
             if self.local == Local::AsMigrated {
                 // The revisions of the overlay are not those of the log.
                 let count = self.cx.write.preconditions.len();
-                self.record.observed =
-                    self.job
-                        .migration
-                        .observe(self.importer, &mut self.cx, id)?;
+                self.record.observed = self
+                    .job
+                    .migration
+                    .observe(self.importer, &mut self.cx, id)?
+                    .text;
                 self.cx.write.preconditions.truncate(count);
             }
             self.record.memo = self.cx.memo.take();

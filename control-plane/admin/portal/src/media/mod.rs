@@ -5,11 +5,12 @@ mod upload;
 mod uses;
 
 pub(crate) use self::{
-    stored::{MEDIA, all, copies, id, scope},
+    stored::{MEDIA, all, copies},
     upload::bytes_max,
-    uses::{conflict_with_deletion, require, require_image, require_unused, use_keys, users},
+    uses::{conflict_with_deletion, require, require_image, use_keys, users},
 };
 pub use self::{
     stored::{Media, content, find, hash_of, of_api},
     upload::put,
+    uses::delete,
 };

@@ -1,5 +1,7 @@
 //! Prepares the write that stores a file, within the limits of its environment.
 
+use std::{collections::BTreeMap, sync::Arc};
+
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::{ENVIRONMENTS, decode};
@@ -10,11 +12,14 @@ use tidegate_model::{
     media::{MEDIA_BYTES_MAX, content_type, file_name},
 };
 use tidegate_shares::may_add;
-use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Op, StateReader};
+use tidegate_state::{
+    Collection as _, DocumentRecord, EnvironmentId, Op, StateReader,
+    derived::{DerivedIndex, Source},
+};
 
-use super::stored::{self, CONTENTS, MEDIA, Media, UPLOAD_LOCK, hash_of};
+use super::stored::{CONTENTS, MEDIA, Media, UPLOAD_LOCK, hash_of};
 
-/// Files per environment, with those of its APIs. Uploads and lists read the description of each.
+/// Files per environment, with those of its APIs. Lists read the description of each.
 const FILES_MAX: usize = 5_000;
 const LOCK_ID: &str = "uploads";
 
@@ -44,9 +49,9 @@ pub fn put(
         return Ok(decode(&stored.value)?);
     }
     let others = with_pending(state, write, environment)?;
-    let is_same = |other: &&Media| other.hash == media.hash && other.api == media.api;
+    let is_same = |other: &&Arc<Media>| other.hash == media.hash && other.api == media.api;
     if let Some(pending) = others.iter().find(is_same) {
-        return Ok(pending.clone());
+        return Ok(Media::clone(pending));
     }
     check_room(state, environment, &others, &media)?;
 
@@ -82,20 +87,45 @@ pub(crate) fn bytes_max(
     Ok(media_bytes_max(&settings.unwrap_or_default()))
 }
 
+/// The files of an environment by ID, so that an upload need not read them all.
+#[derive(Clone, Default)]
+struct Files(BTreeMap<String, Arc<Media>>);
+
+impl DerivedIndex for Files {
+    type Scope = EnvironmentId;
+    type Error = AdminError;
+
+    fn sources(environment: &EnvironmentId) -> Vec<Source> {
+        vec![Source::resources_from(MEDIA.resource_key(environment, ""))]
+    }
+
+    fn refresh(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<(), AdminError> {
+        match MEDIA.get(state, environment, id)? {
+            Some(file) => self.0.insert(id.to_owned(), Arc::new(decode(&file.value)?)),
+            None => self.0.remove(id),
+        };
+        Ok(())
+    }
+}
+
 /// Returns the files that the environment has after `write`.
 fn with_pending(
     state: &dyn StateReader,
     write: &PreparedWrite,
     environment: &EnvironmentId,
-) -> Result<Vec<Media>, AdminError> {
-    let stored = stored::all(state, environment)?.into_iter();
-    let mut files: Vec<_> = stored.map(|(media, _)| media).collect();
+) -> Result<Vec<Arc<Media>>, AdminError> {
+    let mut files = Vec::from_iter(Files::of(state, environment)?.0.values().cloned());
     for op in &write.ops {
         if let Op::PutDocument(op) = op
             && op.kind == MEDIA.kind
             && MEDIA.get(state, environment, &op.record.id)?.is_none()
         {
-            files.push(decode(&op.record)?);
+            files.push(Arc::new(decode(&op.record)?));
         }
     }
     Ok(files)
@@ -104,7 +134,7 @@ fn with_pending(
 fn check_room(
     state: &dyn StateReader,
     environment: &EnvironmentId,
-    others: &[Media],
+    others: &[Arc<Media>],
     new: &Media,
 ) -> Result<(), AdminError> {
     let size = new.size;
@@ -124,7 +154,7 @@ fn check_room(
 }
 
 /// Whether the API of `new` leaves room for other APIs, in bytes and in files. The environment's own files may fill its limits.
-fn is_within_share(others: &[Media], new: &Media, bytes_max: u64) -> bool {
+fn is_within_share(others: &[Arc<Media>], new: &Media, bytes_max: u64) -> bool {
     let own = || others.iter().filter(|other| other.api == new.api);
     let bytes = |size: u64| usize::try_from(size).unwrap_or(usize::MAX);
     let held = own().map(|file| bytes(file.size)).sum();
@@ -148,7 +178,7 @@ mod tests {
             api: api.map(str::to_owned),
         };
         for (share, bytes_max) in [(75, 1_000), (FILES_MAX / 4 * 3, 1 << 30)] {
-            let stored = vec![file(Some("large")); share];
+            let stored = Vec::from_iter((0..share).map(|_| Arc::new(file(Some("large")))));
             assert!(is_within_share(&stored[1..], &stored[0], bytes_max));
             let fits = [Some("large"), Some("other"), None]
                 .map(|api| is_within_share(&stored, &file(api), bytes_max));

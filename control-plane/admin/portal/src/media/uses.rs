@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use tidegate_control_access::decode;
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, paging};
 use tidegate_model::{
     ErrorCode, Kind, Violation,
@@ -126,7 +127,7 @@ pub(crate) fn users(
 }
 
 /// Fails if a resource uses the file.
-pub(crate) fn require_unused(
+fn require_unused(
     state: &dyn StateReader,
     environment: &EnvironmentId,
     media: &Media,
@@ -144,4 +145,23 @@ pub(crate) fn require_unused(
     let (file, kind) = (&media.name, kind.name());
     let message = format!("the file {file:?} is used by the {kind} {name:?}{more}");
     Err(AdminError::precondition(ErrorCode::MediaInUse, message))
+}
+
+/// Prepares the deletion of an unused file of `api`, or of the environment. Returns `None` if there is no such file.
+pub fn delete(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    api: Option<&str>,
+    hash: &str,
+) -> Result<Option<PreparedWrite>, AdminError> {
+    let id = stored::id(hash, &stored::scope(api));
+    let Some(file) = MEDIA.get(state, environment, &id)? else {
+        return Ok(None);
+    };
+    require_unused(state, environment, &decode(&file.value)?)?;
+    Ok(Some(PreparedWrite {
+        preconditions: vec![MEDIA.precondition(environment, &id, file.revision)],
+        ops: vec![MEDIA.delete_op(environment, &id)],
+        ..PreparedWrite::default()
+    }))
 }

@@ -133,15 +133,13 @@ impl media_service_server::MediaService for MediaService {
         let environment = environment(&body.environment)?;
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             let api = authorize(state, principal, &environment, &body.api, Action::Delete)?;
-            let id = media::id(&valid_hash(&body.hash)?, &media::scope(api.as_deref()));
-            let stored = MEDIA.get(state, &environment, &id)?;
-            let stored = stored.ok_or_else(|| AdminError::not_found(NOUN, &body.hash))?;
-            media::require_unused(state, &environment, &decode(&stored.value)?)?;
-            Ok(PreparedWrite {
-                preconditions: vec![MEDIA.precondition(&environment, &id, stored.revision)],
-                ops: vec![MEDIA.delete_op(&environment, &id)],
-                ..PreparedWrite::default()
-            })
+            media::delete(
+                state,
+                &environment,
+                api.as_deref(),
+                &valid_hash(&body.hash)?,
+            )?
+            .ok_or_else(|| AdminError::not_found(NOUN, &body.hash))
         };
         self.0.write_as(&call, prepare).await?;
         Ok(Response::new(DeleteMediaResponse {}))

@@ -82,11 +82,11 @@ fn check_placement(config: &IpFilteringConfig, _: &Placement<'_>, report: &mut S
     if let Some(index) = config.blacklist_ips.iter().position(may_be_null) {
         let path = format!("configuration.blacklistIps[{index}]");
         let notice = Notice::new(
-            NoticeCode::NotEnforced,
+            NoticeCode::OptionalBlacklist,
             path,
             "the entry denies no address if its value is absent",
         );
-        report.notices.push(notice.with_remedy("End the expression with `?: ''` to accept that, or with `?: '0.0.0.0/0,::/0'` to deny all."));
+        report.notices.push(notice);
     }
 }
 
