@@ -24,6 +24,11 @@ impl EnvironmentSettings {
         access::requires_review(&self.0)
     }
 
+    /// Returns the sharding tags that it restricts to groups.
+    pub fn restricted_tags(&self) -> access::RestrictedTags {
+        access::restricted_tags(&self.0)
+    }
+
     /// Returns the score that a deployment needs; 0 for none.
     pub fn minimum_score(&self) -> u32 {
         access::minimum_score(&self.0)

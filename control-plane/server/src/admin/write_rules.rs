@@ -19,7 +19,8 @@ use tidegate_control_admin_core::{
     write_rules::{Authorization, WriteRules},
 };
 use tidegate_control_admin_governance::{
-    audit::AuditRecords, reviews::RequiredReviews, scores::MinimumScore,
+    audit::AuditRecords, restricted_tags::TagRestrictions, reviews::RequiredReviews,
+    scores::MinimumScore,
 };
 use tidegate_control_admin_identity::{
     administrators::LastAdministrator, registration::ApprovalMail,
@@ -46,6 +47,7 @@ pub(super) fn write_rules(
     let rules: Vec<Box<dyn WriteRule>> = vec![
         // What the caller asks for.
         Box::new(Authorization),
+        Box::new(TagRestrictions),
         Box::new(TeamIsolation),
         Box::new(HostClaims),
         Box::new(LastAdministrator),

@@ -12,6 +12,7 @@ mod moved_topics;
 mod notifier_limits;
 mod older_edges;
 mod property;
+mod restricted_tags;
 mod revoked_ids;
 mod rules;
 mod shared_steps;

@@ -1,5 +1,7 @@
 //! The manifests `Role`, `Group` and `Environment`.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use serde_json::Value;
 
 use super::{ROLE_NAME_BYTES_MAX, Role, USER};
@@ -13,12 +15,18 @@ use crate::{
     limits,
     read::{JsonCursor, ViolationCollector},
     rollout::Strategy,
+    tags::is_tag,
 };
 use crate::{permission::Scope, rollout::strategy::strategy};
 
 /// Maximum length of the description of a role, group or environment.
 pub const DESCRIPTION_CHARS_MAX: usize = 1024;
 const REVIEWERS_MAX: usize = 100;
+/// Maximum number of restricted tags, and of the groups of one.
+const RESTRICTIONS_MAX: usize = 1000;
+
+/// The groups that may use each restricted sharding tag, in lower case.
+pub type RestrictedTags = BTreeMap<String, BTreeSet<String>>;
 
 /// A custom role.
 pub const ROLE: PlainKind = PlainKind {
@@ -49,6 +57,7 @@ pub const ENVIRONMENT: PlainKind = PlainKind {
             read_minimum_score(at);
             read_media_limit(at);
             read_reviewers(at);
+            read_restricted_tags(at);
             if let Some(strategy) = at.field("rollout").filter(|it| it.fields().is_some()) {
                 Strategy::read(&strategy);
             }
@@ -75,6 +84,36 @@ pub fn reviewers(environment: &Value) -> Vec<String> {
 fn read_reviewers(at: &JsonCursor<'_>) -> Vec<String> {
     let names = at.texts("reviewers", REVIEWERS_MAX, limits::NAME);
     names.iter().map(|name| name.to_lowercase()).collect()
+}
+
+/// Returns the sharding tags that an environment restricts to groups.
+#[must_use]
+pub fn restricted_tags(environment: &Value) -> RestrictedTags {
+    read_restricted_tags(&JsonCursor::root(
+        environment,
+        &ViolationCollector::default(),
+    ))
+}
+
+fn read_restricted_tags(at: &JsonCursor<'_>) -> RestrictedTags {
+    let mut tags = RestrictedTags::new();
+    let Some(listed) = at.field("restrictedTags") else {
+        return tags;
+    };
+    for (tag, entry) in listed.entries() {
+        if !is_tag(tag) {
+            entry.fail("a sharding tag, without ',' and '!'");
+        }
+        let groups = listed.texts(tag, RESTRICTIONS_MAX, limits::NAME);
+        tags.insert(
+            tag.to_owned(),
+            groups.iter().map(|name| name.to_lowercase()).collect(),
+        );
+    }
+    if tags.len() > RESTRICTIONS_MAX {
+        listed.fail(format!("at most {RESTRICTIONS_MAX} tags"));
+    }
+    tags
 }
 
 /// Returns the score in percent that an API needs to be deployed in an environment; 0 for none.
@@ -151,5 +190,7 @@ object! {
         rollout: strategy::SHAPE,
         /// The only users, and groups as `group:NAME`, who can decide reviews. By default all with the permission can.
         reviewers: TEXTS,
+        /// For up to 1,000 sharding tags, the groups whose members can add the tag to an API or remove it.
+        restrictedTags: Map(&TEXTS),
     }
 }
