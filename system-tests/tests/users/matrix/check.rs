@@ -16,7 +16,7 @@ pub(super) struct Outcome {
     pub(super) text: String,
 }
 
-/// One of the two interfaces.
+/// One of the interfaces.
 pub(super) trait Interface: Sized {
     /// Its section of `allowed.txt`.
     const NAME: &str;
@@ -46,7 +46,12 @@ async fn every_grpc_method_as_every_role() -> anyhow::Result<()> {
 
 #[tokio::test]
 async fn every_rest_operation_as_every_role() -> anyhow::Result<()> {
-    check::<rest::Rest>().await
+    check::<rest::Rest<false>>().await
+}
+
+#[tokio::test]
+async fn every_rest_operation_of_version_1_as_every_role() -> anyhow::Result<()> {
+    check::<rest::Rest<true>>().await
 }
 
 async fn check<I: Interface>() -> anyhow::Result<()> {
@@ -59,11 +64,11 @@ async fn check<I: Interface>() -> anyhow::Result<()> {
         operations.iter().eq(allowed.keys()),
         "allowed.txt must list exactly: {operations:?}"
     );
-    // Deletions come last, and that of the API after those of its parts.
+    // Deletions come last, and that of an API or application after those of its parts.
     operations.sort_by_key(|name| {
         let name = name.to_lowercase();
         (
-            name.ends_with("deleteapi"),
+            name.ends_with("deleteapi") || name == "deleteapplication",
             name.contains("delete") || name.contains("remove"),
         )
     });

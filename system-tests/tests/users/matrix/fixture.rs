@@ -9,6 +9,7 @@ pub(super) struct Fixture {
     pub environment: String,
     /// REST's ID of the first deployment.
     pub event: String,
+    pub plan: String,
     pub subscription: String,
     pub key: String,
     /// ID of a token of the user `name`, who is a member of the API.
@@ -64,9 +65,10 @@ impl Fixture {
         let id =
             |value: &serde_json::Value| value["id"].as_str().map(str::to_owned).context("an ID");
         run(&format!("app create {name}-app"))?;
-        let subscription = id(&run(&format!(
+        let created = run(&format!(
             "sub create --api {name}-api --plan Keyed --app {name}-app"
-        ))?)?;
+        ))?;
+        let subscription = id(&created)?;
         run(&format!("user create {name} --no-password"))?;
         run(&format!("member add {name} --api {name}-api"))?;
         Ok(Self {
@@ -75,6 +77,7 @@ impl Fixture {
             event: id(&run(&format!("get api {name}-api"))?)? + ".1",
             key: id(&run(&format!("key list --subscription {subscription}"))?[0])?,
             token: id(&run(&format!("token create spare --user {name}"))?)?,
+            plan: created["plan"].as_str().context("a plan")?.to_owned(),
             subscription,
         })
     }

@@ -14,20 +14,22 @@ use super::{
 };
 use crate::media::files::{MULTIPART, form};
 
-pub(super) struct Rest {
+/// Version 2 of the API, or version 1.
+pub(super) struct Rest<const IS_V1: bool> {
     channel: Channel,
     /// Method and path by operation ID.
     operations: BTreeMap<String, (String, String)>,
 }
 
-impl Interface for Rest {
-    const NAME: &str = "rest";
+impl<const IS_V1: bool> Interface for Rest<IS_V1> {
+    const NAME: &'static str = if IS_V1 { "rest-v1" } else { "rest" };
 
     async fn connect(system: &System) -> anyhow::Result<Self> {
         let channel = transport::connect(system, "rest").await?;
+        let prefix = if IS_V1 { "/management" } else { "" };
         let (.., document) = transport::send(
             &channel,
-            Request::get("/openapi.json").body(Vec::new())?,
+            Request::get(format!("{prefix}/openapi.json")).body(Vec::new())?,
             false,
         )
         .await?;
@@ -67,10 +69,7 @@ impl Interface for Rest {
         fixture: &Fixture,
     ) -> anyhow::Result<Outcome> {
         let (method, path) = &self.operations[operation];
-        let path = path.replace(
-            "_changeConsumerStatus",
-            "_changeConsumerStatus?status=STARTED",
-        );
+        let path = format!("{path}{}", query(operation, fixture));
         let (api, application) = (fixture.api(), fixture.application());
         let page = match path.contains("/portal/") {
             true => format!("{}-portal", fixture.name),
@@ -115,7 +114,10 @@ impl Interface for Rest {
         let problem: Value = serde_json::from_slice(&body).unwrap_or_default();
         let is_rejected = match status.as_u16() {
             403 => true,
-            404 => is_hidden(problem["message"].as_str().context("a message")?),
+            404 => {
+                let message = problem["message"].as_str().context("a message")?;
+                is_hidden(message) || (IS_V1 && message.starts_with("plan "))
+            }
             401 | 500.. => anyhow::bail!("{operation}: {problem}"),
             _ => false,
         };
@@ -123,6 +125,15 @@ impl Interface for Rest {
             is_rejected,
             text: format!("{status} {}", String::from_utf8_lossy(&body)),
         })
+    }
+}
+
+fn query(operation: &str, fixture: &Fixture) -> String {
+    match operation {
+        "createSubscriptionWithApplication" => format!("?plan={}", fixture.plan),
+        "deleteApplicationMember" => format!("?user={}", fixture.name),
+        _ if operation.ends_with("ConsumerStatus") => "?status=STARTED".to_owned(),
+        _ => String::new(),
     }
 }
 
@@ -178,6 +189,8 @@ fn body(operation: &str, fixture: &Fixture) -> Value {
             json!({"channel": "PORTAL", "recipient": {"role_value": ["USER"]}, "title": "News"})
         }
         "addApiMember" => json!({"userId": fixture.name, "roleName": "USER"}),
+        "addOrUpdateApplicationMember" => json!({"id": fixture.name, "role": "USER"}),
+        "transferApplicationOwnership" => json!({"id": fixture.caller_name()}),
         "updateApiMember" => json!({"roleName": "USER"}),
         "transferOwnership" => json!({"userId": fixture.caller_name()}),
         _ => json!({}),
