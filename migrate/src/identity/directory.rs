@@ -8,7 +8,7 @@ use std::{
 use tidegate_migration_item::{Grant, ItemKey, ItemKind, Party, RoleRef};
 use tidegate_model::access::{PRIMARY_OWNER, Scope};
 
-use super::{Mapped, groups::Groups, roles::Roles};
+use super::{Mapped, exclusions::Withheld, groups::Groups, roles::Roles};
 use crate::{
     output::Output,
     source::{Access, Installation, MemberId},
@@ -22,12 +22,18 @@ type Members = BTreeMap<ItemKey, Vec<RoleRef>>;
 pub(crate) struct Directory {
     roles: Roles,
     groups: Groups,
+    withheld: Withheld,
     /// The IDs of all users, read or not; `None` if their list is incomplete.
     users: Option<BTreeSet<String>>,
 }
 
 impl Directory {
-    pub(super) fn new(source: &Installation, roles: Roles, groups: Groups) -> Self {
+    pub(super) fn new(
+        source: &Installation,
+        roles: Roles,
+        groups: Groups,
+        withheld: Withheld,
+    ) -> Self {
         let read = source.users.iter().map(|user| Some(user.id.clone()));
         let unread = source
             .unread
@@ -36,6 +42,7 @@ impl Directory {
         Self {
             roles,
             groups,
+            withheld,
             users: read.chain(unread.map(|unread| unread.id.clone())).collect(),
         }
     }
@@ -73,10 +80,7 @@ impl Directory {
         members
             .into_iter()
             .filter(|(_, roles)| !roles.is_empty())
-            .map(|(key, roles)| Grant {
-                with: Party::Item(key),
-                roles,
-            })
+            .map(|(key, roles)| Grant::new(Party::Item(key), roles))
             .collect()
     }
 
@@ -137,6 +141,12 @@ impl Directory {
             };
             let is_owner = matches!(&access.owner, Some(MemberId::Group(owner)) if owner == id);
             for holder in group.holders.iter().filter(|holder| holder.scope == scope) {
+                if self
+                    .withheld
+                    .contains(&[&object.id, id, &holder.role].map(String::clone))
+                {
+                    continue;
+                }
                 let roles = match holder.role.as_str() {
                     PRIMARY_OWNER if is_owner => ownership(),
                     // In an API that the group does not own, Gravitee gives these members its default role.

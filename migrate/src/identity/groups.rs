@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use tidegate_migration_item::{Body, GroupBody, Item, ItemKey, ItemKind};
 use tidegate_model::access::{PRIMARY_OWNER, Scope};
 
-use super::Mapped;
+use super::{Mapped, page_rules, roles::Roles};
 use crate::{
     names::Names,
     output::Output,
@@ -27,6 +27,8 @@ pub(super) struct Groups {
     pub of_user: BTreeMap<String, BTreeSet<ItemKey>>,
     /// The IDs of the groups that could not be read.
     pub unread: BTreeSet<String>,
+    /// The IDs of the groups that a plan or page excludes. A login must not end their memberships: that would open it.
+    pub excluded: BTreeSet<String>,
 }
 
 #[derive(Debug)]
@@ -46,20 +48,27 @@ pub(super) struct RoleHolder {
 }
 
 /// Adds an item for each group and role group.
-pub(super) fn translate(source: &Installation, names: &mut Names, out: &mut Output) -> Groups {
+pub(super) fn translate(
+    source: &Installation,
+    roles: &Roles,
+    names: &mut Names,
+    out: &mut Output,
+) -> Groups {
     let unread = source
         .unread
         .iter()
         .filter(|unread| unread.kind == ItemKind::Group);
     let mut groups = Groups {
         unread: unread.filter_map(|unread| unread.id.clone()).collect(),
+        excluded: excluded(source),
         ..Groups::default()
     };
+    let mapped_users = mapped_users(source);
     // First, so that no role group takes the name of a group.
     let added: Vec<_> = source
         .groups
         .iter()
-        .map(|group| groups.add(group, names, out))
+        .map(|group| groups.add(group, roles, names, out))
         .collect();
     let of_apis: BTreeSet<_> = source
         .apis
@@ -72,17 +81,23 @@ pub(super) fn translate(source: &Installation, names: &mut Names, out: &mut Outp
         .flat_map(|application| &application.access.group_ids)
         .collect();
     for (group, mut mapped) in source.groups.iter().zip(added) {
+        // Its roles must still end with a member's claims, so role groups hold them.
+        let outlasts_claims = groups.excluded.contains(&group.id)
+            && group
+                .members
+                .iter()
+                .any(|it| mapped_users.contains(&it.user_id));
         for (scope, used) in [
             (Scope::Api, &of_apis),
             (Scope::Application, &of_applications),
         ] {
-            let holders = match common_role(group, scope) {
+            let holders = match common_role(group, scope).filter(|_| !outlasts_claims) {
                 Some(role) => vec![RoleHolder {
                     key: key_of(group),
                     scope,
                     role: role.clone(),
                 }],
-                None => groups.split(group, scope, used.contains(&group.id), names, out),
+                None => groups.split((group, scope), used.contains(&group.id), roles, names, out),
             };
             mapped.holders.extend(holders);
         }
@@ -92,11 +107,35 @@ pub(super) fn translate(source: &Installation, names: &mut Names, out: &mut Outp
 }
 
 impl Groups {
-    fn add(&mut self, group: &Group, names: &mut Names, out: &mut Output) -> MappedGroup {
+    fn add(
+        &mut self,
+        group: &Group,
+        roles: &Roles,
+        names: &mut Names,
+        out: &mut Output,
+    ) -> MappedGroup {
         let key = key_of(group);
         let name = names.assign(&key, &group.name, out);
         let users = group.members.iter().map(|member| &member.user_id);
-        out.items.push(self.item(&key, &name, String::new(), users));
+        let common = common_role(group, Scope::Api);
+        let body = GroupBody {
+            description: String::new(),
+            api_role: common.and_then(|role| roles.of_api_member(role)),
+        };
+        out.items.push(self.item(&key, &name, body, users));
+        for scope in [Scope::Api, Scope::Application] {
+            if let Some(role) = group
+                .default_roles
+                .get(scope.name())
+                .filter(|role| Some(*role) != common_role(group, scope))
+            {
+                let message = format!(
+                    "a member whom you add here gets the group's own roles, and not its default {} role {role}",
+                    scope.name()
+                );
+                out.differs(&key, "default-role", "roles", message);
+            }
+        }
         if group
             .members
             .iter()
@@ -124,9 +163,9 @@ impl Groups {
     /// Adds the role groups of one scope. A group that no object of the scope uses gets no new ones.
     fn split(
         &mut self,
-        group: &Group,
-        scope: Scope,
+        (group, scope): (&Group, Scope),
         is_used: bool,
+        roles: &Roles,
         names: &mut Names,
         out: &mut Output,
     ) -> Vec<RoleHolder> {
@@ -153,9 +192,14 @@ impl Groups {
                 "The members of {base} who have the {} role {role}.",
                 scope.name()
             );
-            out.items.push(self.item(&key, &name, description, users));
+            let api_role = roles.of_api_member(role).filter(|_| scope == Scope::Api);
+            let body = GroupBody {
+                description,
+                api_role,
+            };
+            out.items.push(self.item(&key, &name, body, users));
             let message = format!(
-                "its members have different roles, so the group {name:?} gives the role {role}; add and remove such members in both groups"
+                "the group {name:?} gives its members the role {role}; add and remove such members in both groups"
             );
             out.differs(&key_of(group), "group-split", "members", message);
             holders.push(RoleHolder {
@@ -172,7 +216,7 @@ impl Groups {
         &mut self,
         key: &ItemKey,
         name: &str,
-        description: String,
+        body: GroupBody,
         users: impl IntoIterator<Item = &'a String>,
     ) -> Item {
         for user in users {
@@ -186,9 +230,26 @@ impl Groups {
             name: name.to_owned(),
             needs: Vec::new(),
             grants: Vec::new(),
-            body: Body::Group(GroupBody { description }),
+            body: Body::Group(body),
         }
     }
+}
+
+fn excluded(source: &Installation) -> BTreeSet<String> {
+    let plans = source.apis.iter().flat_map(|api| &api.plans);
+    let of_plans = plans.flat_map(|plan| plan.excluded_group_ids.iter().cloned());
+    let of_pages = page_rules::excluded(source).into_iter().map(str::to_owned);
+    of_plans.chain(of_pages).collect()
+}
+
+/// Returns the IDs of the users whose groups each login replaces.
+fn mapped_users(source: &Installation) -> BTreeSet<&String> {
+    let mapped = source.users.iter().filter(|user| {
+        source
+            .provider_of(user)
+            .is_some_and(|it| it.replaces_groups)
+    });
+    mapped.map(|user| &user.id).collect()
 }
 
 fn key_of(group: &Group) -> ItemKey {

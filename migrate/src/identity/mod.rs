@@ -1,7 +1,9 @@
 //! Translates roles, groups and users, and the members of APIs and applications.
 
 mod directory;
+mod exclusions;
 mod groups;
+mod page_rules;
 mod roles;
 mod settings;
 #[cfg(test)]
@@ -38,8 +40,14 @@ pub(crate) fn translate(
     out: &mut Output,
 ) -> Directory {
     let roles = roles::translate(source, names, out);
-    let groups = groups::translate(source, names, out);
-    users::translate(source, sso, &roles, &groups, names, out);
+    let groups = groups::translate(source, &roles, names, out);
+    let environment = settings::translate(source, &groups, out);
+    for mut user in users::translate(source, sso, &roles, &groups, names, out) {
+        // No publisher arrives before the rules for publishers.
+        user.needs.extend(environment.clone());
+        out.items.push(user);
+    }
     settings::report(source, sso, out);
-    Directory::new(source, roles, groups)
+    let withheld = exclusions::check(source, &roles, out);
+    Directory::new(source, roles, groups, withheld)
 }

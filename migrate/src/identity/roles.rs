@@ -4,16 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::json;
 use tidegate_migration_item::{Body, Item, ItemKey, ItemKind, RoleBody, RoleRef};
-use tidegate_model::{
-    access::{
-        self, ADMIN, Action, OWNER, PRIMARY_OWNER, ROLES_MAX, Scope, USER, built_in_role,
-        built_in_roles,
-    },
-    lenient::{Items, Lenient as _},
-    lenient_structs,
+use tidegate_model::access::{
+    self, ADMIN, Action, OWNER, PRIMARY_OWNER, Permission, ROLES_MAX, Scope, USER, built_in_role,
+    built_in_roles,
 };
 
-use super::Mapped;
+use super::{Mapped, page_rules};
 use crate::{
     names::Names,
     output::Output,
@@ -33,11 +29,33 @@ const SCOPES: [Scope; 4] = [
 pub(super) struct Roles {
     /// By scope and name.
     by_name: BTreeMap<(&'static str, String), RoleRef>,
+    /// What each role allows in Gravitee, by scope and name.
+    permissions: BTreeMap<(&'static str, String), BTreeMap<String, String>>,
     /// The roles of APIs, by ID.
     pub api_roles: BTreeMap<String, Mapped>,
 }
 
 impl Roles {
+    /// Returns whether a role has a permission in Gravitee.
+    pub(super) fn allows(
+        &self,
+        scope: Scope,
+        name: &str,
+        permission: Permission,
+        action: Action,
+    ) -> bool {
+        self.permissions
+            .get(&(scope.name(), name.to_owned()))
+            .and_then(|all| all.get(permission.into_str()))
+            .is_some_and(|letters| letters.contains(action.letter()))
+    }
+
+    /// Returns the API role of this name, unless it is that of a primary owner.
+    pub(super) fn of_api_member(&self, name: &str) -> Option<RoleRef> {
+        let role = self.by_name.get(&(Scope::Api.name(), name.to_owned()));
+        role.filter(|_| name != PRIMARY_OWNER).cloned()
+    }
+
     /// Maps the roles of a member who is not the primary owner. Reports on `object` those that it leaves out.
     pub(super) fn map(
         &self,
@@ -77,7 +95,7 @@ impl Roles {
 
 /// Adds an item for each role that is not built in.
 pub(super) fn translate(source: &Installation, names: &mut Names, out: &mut Output) -> Roles {
-    let in_pages = page_references(source);
+    let in_pages = page_rules::references(source);
     let mut uses = BTreeMap::<&str, usize>::new();
     let built_in_names = built_in_roles().iter().map(|role| role.name.as_str());
     for name in source
@@ -95,6 +113,9 @@ pub(super) fn translate(source: &Installation, names: &mut Names, out: &mut Outp
         };
         let key = ItemKey::new(ItemKind::Role, &role.id);
         let body = body(&key, role, scope, out);
+        roles
+            .permissions
+            .insert((scope.name(), role.name.clone()), body.permissions.clone());
         // A page's rule for USER would also match the environment's role of that name, which every consumer has.
         let is_ambiguous =
             scope == Scope::Api && role.name == USER && in_pages.contains(role.id.as_str());
@@ -178,6 +199,7 @@ fn is_built_in(role: &Role, scope: Scope, body: &RoleBody) -> bool {
     built_in_role(scope, &role.name).is_some_and(|built_in| match role.name.as_str() {
         // Gravitee's administrator of an environment has no permission in its APIs and applications.
         ADMIN => role.is_system && scope == Scope::Organization,
+        // Gravitee's lacks REVIEWS, but can grant it to any member, and version 1's route decides reviews without it.
         PRIMARY_OWNER => role.is_system,
         _ => access::Role::read(&role.name, &json!(body)).is_ok_and(|own| own == *built_in),
     })
@@ -191,9 +213,6 @@ fn report_custom(key: &ItemKey, role: &Role, scope: Scope, name: &str, out: &mut
         (Scope::Environment, ADMIN) => {
             "also manages every API and application; grant it to those who should"
         }
-        (Scope::Organization, USER) => {
-            "differs; every user has the built-in role too, and so may list roles and environments"
-        }
         _ => "would give other access",
     };
     let message = format!(
@@ -201,31 +220,4 @@ fn report_custom(key: &ItemKey, role: &Role, scope: Scope, name: &str, out: &mut
         role.name
     );
     out.differs(key, "custom-role", "", message);
-}
-
-lenient_structs! {
-    struct Export<'d> {
-        pages: Items<'d, Page<'d>> = "pages",
-    }
-
-    struct Page<'d> {
-        rules: Items<'d, AccessRule<'d>> = "accessControls",
-    }
-
-    struct AccessRule<'d> {
-        reference: Option<&'d str> = "referenceId",
-    }
-}
-
-/// Returns the IDs in the access rules of all pages.
-fn page_references(source: &Installation) -> BTreeSet<&str> {
-    let listed = source.apis.iter().flat_map(|api| &api.pages).map(Page::of);
-    let exports = source.apis.iter().filter_map(|api| api.export.as_ref());
-    let pages = exports
-        .flat_map(|export| Export::of(&export.0).pages.iter())
-        .chain(listed);
-    pages
-        .flat_map(|page| page.rules.iter())
-        .filter_map(|rule| rule.reference)
-        .collect()
 }

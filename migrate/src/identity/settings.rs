@@ -1,19 +1,48 @@
-//! Reports the organisation's rules of access that do not move.
+//! Translates the environment's rules for publishers, and reports the login providers.
 
 use std::collections::BTreeSet;
 
-use tidegate_migration_item::{ItemKey, ItemKind};
-use tidegate_model::{lenient::Lenient as _, lenient_structs};
+use tidegate_migration_item::{Body, EnvironmentBody, Item, ItemKey, ItemKind};
 
-use super::Sso;
+use super::{Sso, groups::Groups};
 use crate::{output::Output, source::Installation};
 
-lenient_structs! {
-    struct Provider<'d> {
-        id: Option<&'d str> = "id",
-        is_enabled: bool = "enabled",
-        maps_every_login: bool = "sync",
+/// Adds an item if the environment has any rule, and returns its key.
+pub(super) fn translate(
+    source: &Installation,
+    groups: &Groups,
+    out: &mut Output,
+) -> Option<ItemKey> {
+    let key = ItemKey::new(ItemKind::Environment, &source.environment_id);
+    let mut needs = Vec::new();
+    let mut body = EnvironmentBody {
+        requires_review: source.requires_review,
+        ..EnvironmentBody::default()
+    };
+    for tag in &source.tags {
+        for id in &tag.restricted_groups {
+            let allowed = body.restricted_tags.entry(tag.id.clone()).or_default();
+            if let Some(found) = groups.by_id.get(id) {
+                allowed.insert(found.group.name.clone());
+                needs.extend(found.group.key.clone());
+            } else {
+                let message = format!(
+                    "group {id} was not read from this environment, so its members cannot use the sharding tag {:?}",
+                    tag.name
+                );
+                out.differs(&key, "unknown-tag-group", "restrictedTags", message);
+            }
+        }
     }
+    if body == EnvironmentBody::default() {
+        return None;
+    }
+    out.items.push(Item {
+        needs,
+        body: Body::Environment(body),
+        ..Item::unmappable(key.clone())
+    });
+    Some(key)
 }
 
 pub(super) fn report(source: &Installation, sso: Option<&Sso>, out: &mut Output) {
@@ -22,34 +51,15 @@ pub(super) fn report(source: &Installation, sso: Option<&Sso>, out: &mut Output)
         .as_ref()
         .map(|organization| organization.id.as_str());
     let key = ItemKey::new(ItemKind::Organization, id.unwrap_or_default());
-    if !source.apis.is_empty() {
-        let message = "the primary owner of an API may decide its reviews here; if you turn reviews on, list the environment's `reviewers`";
-        out.differs(&key, "owner-may-review", "roles", message);
-    }
-    for tag in source
-        .tags
-        .iter()
-        .filter(|tag| !tag.restricted_groups.is_empty())
-    {
-        let message = format!(
-            "the sharding tag {:?} is not restricted to groups here; confine the other publishers with the `tags` of a role",
-            tag.name
-        );
-        out.needs_work(&key, "restricted-tag", "tags", message);
-    }
-    let providers = source
-        .identity_providers
-        .iter()
-        .map(|entry| Provider::of(&entry.0));
-    for provider in providers.filter(|provider| provider.is_enabled) {
-        let id = provider.id.unwrap_or_default();
+    for provider in &source.identity_providers {
+        let id = &provider.id;
         let message = format!(
             "the login provider {id:?} and its mappings do not move; configure `oidc` on the nodes"
         );
         out.differs(&key, "login-provider", "identities", message);
-        if provider.maps_every_login {
+        if provider.replaces_groups || provider.replaces_roles {
             let message = format!(
-                "the memberships that {id:?} has mapped no longer end when a user's claims change; add `oidc.mappings`, and remove those memberships"
+                "the memberships that {id:?} has mapped end at each user's first login here, unless `oidc.mappings` gives them; add those first"
             );
             out.differs(&key, "mapped-memberships", "identities", message);
         }

@@ -5,7 +5,11 @@ use tidegate_model::access::built_in_roles;
 use super::*;
 use crate::{
     names::Existing,
-    source::{Access, Api, Group, GroupMember, MemberId, Role, Tag, Unread, User},
+    output::Severity,
+    source::{
+        Access, Api, Group, GroupMember, LoginProvider, Member, MemberId, Plan, Role, Tag, Unread,
+        User,
+    },
 };
 
 /// Has copies of the built-in roles, and an API of the group `g`, whose members have these API roles.
@@ -23,6 +27,7 @@ fn installation(members: &[(&str, &str)]) -> Installation {
         source: "memory".to_owned(),
         source_id: id.to_owned(),
         status: "ACTIVE".to_owned(),
+        organization_roles: vec!["USER".to_owned()],
         ..User::default()
     });
     let members = members.iter().map(|&(id, role)| GroupMember {
@@ -196,11 +201,98 @@ fn only_users_of_the_named_provider_are_linked_and_only_active_ones_enabled() {
 }
 
 #[test]
-fn a_restricted_tag_is_reported() {
-    let mut source = installation(&[]);
-    source.tags.push(Tag {
-        restricted_groups: vec!["g".to_owned()],
-        ..Tag::default()
+fn a_restricted_tag_moves_before_any_user() {
+    let mut source = installation(&[("ada", "USER")]);
+    for (tag, group) in [("dmz", Some("g")), ("pci", Some("gone")), ("eu", None)] {
+        source.tags.push(Tag {
+            id: tag.to_owned(),
+            restricted_groups: Vec::from_iter(group.map(str::to_owned)),
+            ..Tag::default()
+        });
+    }
+    let (_, out) = run(&source, None);
+    let rules = item(&out, &source.environment_id);
+    let expected = json!({"dmz": ["team"], "pci": []});
+    assert_eq!(
+        json!(rules.body)["environment"]["restricted_tags"],
+        expected
+    );
+    assert!(item(&out, "ada").needs.contains(&rules.key));
+    assert!(has(&out, "unknown-tag-group"));
+    assert!(
+        out.findings
+            .iter()
+            .all(|it| it.severity == Severity::Differs)
+    );
+}
+
+#[test]
+fn a_user_who_would_gain_the_default_role_is_disabled() {
+    let mut source = installation(&[("ada", "USER")]);
+    source.users[0].organization_roles.clear();
+    let (_, out) = run(&source, None);
+    assert!(matches!(&item(&out, "ada").body, Body::User(user) if user.is_disabled));
+    assert!(has(&out, "below-default-role"));
+}
+
+fn exclude_team(source: &mut Installation) {
+    source.apis[0].id = "a".to_owned();
+    source.apis[0].plans.push(Plan {
+        excluded_group_ids: vec!["g".to_owned()],
+        ..Plan::default()
     });
-    assert!(has(&run(&source, None).1, "restricted-tag"));
+}
+
+#[test]
+fn a_login_ends_mapped_roles_but_no_exclusion() {
+    let mut source = installation(&[("ada", "OWNER")]);
+    source.users[0].environment_roles.push("USER".to_owned());
+    source.identity_providers.push(LoginProvider {
+        id: source.users[0].source.clone(),
+        replaces_groups: true,
+        replaces_roles: false,
+    });
+    let flags =
+        |out: &Output| Vec::from_iter(item(out, "ada").grants.iter().map(|it| it.is_mapped));
+    assert_eq!(flags(&run(&source, None).1), [false, true]);
+    source.identity_providers[0].replaces_roles = true;
+    exclude_team(&mut source);
+    // The environment, the group, and its role group.
+    assert_eq!(flags(&run(&source, None).1), [true, false, true]);
+    assert_eq!(api_members(&source), ["team-api-owner OWNER"]);
+}
+
+#[test]
+fn an_exclusion_is_never_wider_and_a_stricter_one_is_reported() {
+    let mut source = installation(&[("ada", "SELLER"), ("bob", "OWNER")]);
+    source.roles.push(Role {
+        name: "SELLER".to_owned(),
+        scope: "API".to_owned(),
+        permissions: [("SUBSCRIPTION".to_owned(), "CR".to_owned())].into(),
+        ..Role::default()
+    });
+    exclude_team(&mut source);
+    let found =
+        |out: &Output| ["role-bypasses-exclusion", "exclusion-stricter"].map(|code| has(out, code));
+    assert_eq!(api_members(&source), ["team-api-owner OWNER"]);
+    assert_eq!(found(&run(&source, None).1), [true, false]);
+    source.apis[0].access.members.push(Member {
+        id: MemberId::User("ada".to_owned()),
+        roles: vec!["USER".to_owned()],
+    });
+    assert_eq!(found(&run(&source, None).1), [false, true]);
+}
+
+#[test]
+fn a_default_role_is_stored_unless_it_would_change_those_of_the_members() {
+    for role in ["OWNER", "USER"] {
+        let mut source = installation(&[("ada", role)]);
+        source.groups[0].default_roles = [("API".to_owned(), "OWNER".to_owned())].into();
+        let (_, out) = run(&source, None);
+        assert_eq!(
+            json!(item(&out, "g").body)["group"]["api_role"]["built-in"],
+            role
+        );
+        assert_eq!(has(&out, "default-role"), role != "OWNER");
+    }
 }

@@ -4,7 +4,7 @@ use tidegate_migration_item::{
     Body, Grant, Item, ItemKey, ItemKind, Party, RoleRef, UserBody, UserLink,
 };
 use tidegate_model::{
-    access::{Scope, USER},
+    access::{Action, Permission, Scope, USER},
     check_name, limits,
 };
 
@@ -18,7 +18,10 @@ use crate::{
 /// The providers for which Gravitee has the passwords. Their IDs of users are login names.
 const LOCAL_SOURCES: [&str; 2] = ["gravitee", "memory"];
 
-/// Adds an item for each user.
+/// Maximum unread objects of one kind that the item of a user names. With more, all count as unread.
+const UNREAD_MAX: usize = 100;
+
+/// Returns an item for each user.
 pub(super) fn translate(
     source: &Installation,
     sso: Option<&Sso>,
@@ -26,7 +29,8 @@ pub(super) fn translate(
     groups: &Groups,
     names: &mut Names,
     out: &mut Output,
-) {
+) -> Vec<Item> {
+    let (unread, mut items) = (unread(source, groups), Vec::new());
     let mut users: Vec<_> = source.users.iter().collect();
     // Of two accounts with one address, the one in use gets the plain name.
     users.sort_by_key(|user| !is_active(user));
@@ -44,22 +48,58 @@ pub(super) fn translate(
             .flatten()
             .cloned()
             .collect();
-        let unread = groups.unread.iter().cloned().map(Party::UnreadGroup);
-        let in_groups = needs.iter().cloned().map(Party::Item).chain(unread);
-        let mut grants = role_grants(&key, user, roles, out);
-        grants.extend(in_groups.map(|with| Grant {
-            with,
+        let provider = source.provider_of(user).cloned().unwrap_or_default();
+        let mut grants = role_grants(&key, user, roles, provider.replaces_roles, out);
+        grants.extend(needs.iter().map(|group| Grant {
+            with: Party::Item(group.clone()),
             roles: Vec::new(),
+            is_mapped: provider.replaces_groups && !groups.excluded.contains(&group.id),
         }));
-        let item = Item {
+        grants.extend(
+            unread
+                .iter()
+                .map(|with| Grant::new(with.clone(), Vec::new())),
+        );
+        let mut body = body(&key, user, sso, out);
+        if body.is_active() && !has_default_rights(user, roles) {
+            let message = "the user is disabled, because every user may read roles and environments here; allow that in one of their organisation roles in Gravitee";
+            out.needs_work(&key, "below-default-role", "roles", message);
+            body.is_disabled = true;
+        }
+        items.push(Item {
             name: names.assign(&key, wanted, out),
-            body: Body::User(body(&key, user, sso, out)),
+            body: Body::User(body),
             key,
             needs,
             grants,
-        };
-        out.items.push(item);
+        });
     }
+    items
+}
+
+/// Returns what could not be read, and so limits the changes to users' groups.
+fn unread(source: &Installation, groups: &Groups) -> Vec<Party> {
+    let mut parties = Vec::from_iter(groups.unread.iter().cloned().map(Party::UnreadGroup));
+    for kind in [ItemKind::Api, ItemKind::Application] {
+        let objects = source.unread.iter().filter(|it| it.kind == kind);
+        if objects.clone().count() > UNREAD_MAX {
+            parties.push(Party::UnreadObject(kind, None));
+        } else {
+            parties.extend(objects.map(|it| Party::UnreadObject(kind, it.id.clone())));
+        }
+    }
+    parties
+}
+
+/// Returns whether Gravitee gives a user those permissions of the organisation's `USER` that have an effect here.
+fn has_default_rights(user: &User, roles: &Roles) -> bool {
+    [Permission::Role, Permission::Environment]
+        .into_iter()
+        .all(|permission| {
+            user.organization_roles
+                .iter()
+                .any(|name| roles.allows(Scope::Organization, name, permission, Action::Read))
+        })
 }
 
 fn is_active(user: &User) -> bool {
@@ -70,7 +110,13 @@ fn is_local(user: &User) -> bool {
     LOCAL_SOURCES.contains(&user.source.as_str())
 }
 
-fn role_grants(key: &ItemKey, user: &User, roles: &Roles, out: &mut Output) -> Vec<Grant> {
+fn role_grants(
+    key: &ItemKey,
+    user: &User,
+    roles: &Roles,
+    is_mapped: bool,
+    out: &mut Output,
+) -> Vec<Grant> {
     let mut in_organization = roles.map(key, Scope::Organization, &user.organization_roles, out);
     // Every user has this role without a membership.
     in_organization.retain(|role| !matches!(role, RoleRef::BuiltIn(name) if name == USER));
@@ -81,7 +127,11 @@ fn role_grants(key: &ItemKey, user: &User, roles: &Roles, out: &mut Output) -> V
     ]
     .into_iter()
     .filter(|(_, roles)| !roles.is_empty())
-    .map(|(with, roles)| Grant { with, roles })
+    .map(|(with, roles)| Grant {
+        with,
+        roles,
+        is_mapped,
+    })
     .collect()
 }
 

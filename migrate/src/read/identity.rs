@@ -1,4 +1,4 @@
-//! Reads roles, users, groups and tags.
+//! Reads roles, users, groups, login providers and the rules for publishers.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::{
     reader::Reader,
     response::{Fetched, decode, responses, sorted},
 };
-use crate::source::{Group, GroupMember, Role, Tag, User};
+use crate::source::{Group, GroupMember, LoginProvider, Role, Tag, User};
 
 const ORGANIZATION: &str = "ORGANIZATION";
 const SCOPES: [&str; 5] = [ORGANIZATION, "ENVIRONMENT", "API", "APPLICATION", "GROUP"];
@@ -41,6 +41,19 @@ responses! {
     struct GroupOrMember {
         name: String,
         roles: BTreeMap<String, String>,
+    }
+    #[serde(rename_all = "camelCase")]
+    struct ProviderResponse {
+        sync_mappings: bool,
+        group_mappings: Vec<Value>,
+        role_mappings: Vec<Value>,
+    }
+    #[serde(rename_all = "camelCase")]
+    struct Settings {
+        api_review: Feature,
+    }
+    struct Feature {
+        enabled: bool,
     }
     struct TagResponse {
         name: String,
@@ -92,6 +105,25 @@ pub(super) async fn roles(reader: &Reader<'_>) -> Fetched<Vec<Role>> {
     }
     roles.sort_by(|a, b| a.id.cmp(&b.id));
     Ok(roles)
+}
+
+pub(super) async fn providers(reader: &Reader<'_>) -> Fetched<Vec<LoginProvider>> {
+    let url = route(&reader.organization, &["configuration", "identities"]);
+    let mut providers = Vec::new();
+    for id in reader.client.list(&url, Paging::None).await?.into_keys() {
+        let found: ProviderResponse = reader.client.get(&route(&url, &[&id])).await?;
+        providers.push(LoginProvider {
+            id,
+            replaces_groups: found.sync_mappings && !found.group_mappings.is_empty(),
+            replaces_roles: found.sync_mappings && !found.role_mappings.is_empty(),
+        });
+    }
+    Ok(providers)
+}
+
+pub(super) async fn requires_review(reader: &Reader<'_>) -> Fetched<bool> {
+    let settings: Settings = reader.client.get(&route(&reader.v1, &["settings"])).await?;
+    Ok(settings.api_review.enabled)
 }
 
 pub(super) async fn tags(reader: &Reader<'_>) -> Fetched<Vec<Tag>> {

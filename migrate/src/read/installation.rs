@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use tidegate_migration_item::{ItemKind, Secret};
+use tidegate_migration_item::ItemKind;
 
 use super::{
     apis, assets,
@@ -27,15 +27,15 @@ responses! {
 /// Reads an environment. An object that fails is listed in `unread`, and stops no other.
 ///
 /// # Errors
-/// Fails if the account is not an administrator's, if Gravitee is or becomes unavailable, or if the organisation or the list
+/// Fails if the account is not an administrator's, if Gravitee is or becomes unavailable, or if the organisation, the settings or the list
 /// of roles, groups, tags, dictionaries or login providers cannot be read.
 pub async fn read(
     options: &ReadOptions,
     progress: &dyn Progress,
 ) -> Result<Installation, ReadError> {
     let reader = connect(options, progress).await?;
-    let providers = route(&reader.organization, &["configuration", "identities"]);
-    let providers = reader.client.list(&providers, Paging::None).await?;
+    let identity_providers = identity::providers(&reader).await?;
+    let requires_review = identity::requires_review(&reader).await?;
     let roles = identity::roles(&reader).await?;
     let tags = identity::tags(&reader).await?;
     // With `expands`, one API without an owner would fail its whole page.
@@ -57,7 +57,8 @@ pub async fn read(
         groups: identity::groups(&reader).await?,
         roles,
         tags,
-        identity_providers: providers.into_values().map(Secret).collect(),
+        requires_review,
+        identity_providers,
         environment_id: reader.environment_id.clone(),
         unread: reader.unread.take(),
     };

@@ -51,6 +51,7 @@ fn empty(name: &str, url: &Url) -> Response {
     let body = match name {
         "user" => json!({"roles": [{"scope": "ORGANIZATION", "name": "ADMIN"}]}),
         "environments" => json!([{"id": "env", "hrids": ["prod"]}]),
+        "settings" => json!({}),
         _ if url.query().is_some() => json!({"data": [], "pagination": {}}),
         _ if name.ends_with('s') => json!([]),
         id => json!({"id": id, "definitionVersion": "V4", "name": null}),

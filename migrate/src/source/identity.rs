@@ -101,3 +101,14 @@ pub struct Tag {
     /// The IDs of the only groups that may use the tag. Empty for no restriction.
     pub restricted_groups: Vec<String>,
 }
+
+/// A login provider.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct LoginProvider {
+    /// Gravitee's ID, which is the `source` of its users.
+    pub id: String,
+    /// Whether each login replaces all of the user's groups, also those that were granted manually.
+    pub replaces_groups: bool,
+    /// The same for the user's roles in the organisation and its environments.
+    pub replaces_roles: bool,
+}

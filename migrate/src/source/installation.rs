@@ -1,11 +1,10 @@
 //! All that was read, and what could not be read.
 
-use serde_json::Value;
-use tidegate_migration_item::{ItemKind, Secret};
+use tidegate_migration_item::ItemKind;
 
 use super::{
-    Api, Application, Category, Dictionary, Group, Organization, Role, SharedGroup, Subscription,
-    Tag, User,
+    Api, Application, Category, Dictionary, Group, LoginProvider, Organization, Role, SharedGroup,
+    Subscription, Tag, User,
 };
 
 /// One environment, with the users and roles of its organisation. An object is either complete or in `unread`.
@@ -21,10 +20,12 @@ pub struct Installation {
     pub users: Vec<User>,
     /// The environment's groups.
     pub groups: Vec<Group>,
+    /// Whether the environment requires reviews of APIs.
+    pub requires_review: bool,
     /// The sharding tags.
     pub tags: Vec<Tag>,
-    /// The entries of the list of login providers.
-    pub identity_providers: Vec<Secret<Value>>,
+    /// The login providers.
+    pub identity_providers: Vec<LoginProvider>,
     /// The portal's categories.
     pub categories: Vec<Category>,
     /// The dictionaries.
@@ -39,6 +40,14 @@ pub struct Installation {
     pub subscriptions: Vec<Subscription>,
     /// What could not be read, and so must not count as deleted.
     pub unread: Vec<Unread>,
+}
+
+impl Installation {
+    pub(crate) fn provider_of(&self, user: &User) -> Option<&LoginProvider> {
+        self.identity_providers
+            .iter()
+            .find(|provider| provider.id == user.source)
+    }
 }
 
 /// An object or a list that could not be read completely.

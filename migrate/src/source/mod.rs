@@ -10,5 +10,5 @@ mod installation;
 
 pub use apis::{Api, Category, Dictionary, Organization, Plan, SharedGroup};
 pub use consumers::{ApiKey, Application, Subscription};
-pub use identity::{Access, Group, GroupMember, Member, MemberId, Role, Tag, User};
+pub use identity::{Access, Group, GroupMember, LoginProvider, Member, MemberId, Role, Tag, User};
 pub use installation::{Installation, Unread};

@@ -71,7 +71,7 @@ pub(super) fn compare_users(migration: &Migration, report: &Report) -> anyhow::R
 fn compare_user(visitor: &Visitor, model: &Generated, user: usize) -> anyhow::Result<()> {
     for api in model.apis.iter().filter(|it| it.state != ApiState::Deleted) {
         let mut there = model.rights(user, Scope::Api, &api.team);
-        // A known difference: a primary owner, who alone may delete the API, may also decide its reviews here.
+        // A primary owner, who alone may delete the API, decides reviews in Gravitee without this permission (version 1's `ApiResource`).
         if there.contains("DEFINITION:D") {
             there.extend("CRUD".chars().map(|letter| format!("REVIEWS:{letter}")));
         }

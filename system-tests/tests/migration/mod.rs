@@ -7,3 +7,4 @@ mod first_run;
 mod fixture;
 mod later_runs;
 mod openapi;
+mod rules;

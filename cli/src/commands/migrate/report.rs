@@ -42,6 +42,7 @@ pub(super) fn plural(kind: ItemKind) -> &'static str {
     match kind {
         ItemKind::Role => "roles",
         ItemKind::Group => "groups",
+        ItemKind::Environment => "environment",
         ItemKind::User => "users",
         ItemKind::Category => "categories",
         ItemKind::Dictionary => "dictionaries",

@@ -20,6 +20,8 @@ pub struct PreparedWrite {
     pub impact: ImpactScope,
     /// Whether it copies what has happened in another product. It then sends no notification, and its caller owns nothing.
     pub is_migration: bool,
+    /// Whether that product reviews its deployments, so that they need no review here.
+    pub is_reviewed: bool,
 }
 
 impl PreparedWrite {

@@ -31,6 +31,7 @@ impl Object {
 
 enum Storage {
     Documents(Documents<'static>),
+    Environment,
     Users,
     Assets(AssetKind),
     Apis,
@@ -42,6 +43,7 @@ fn storage(kind: ItemKind) -> Storage {
     match kind {
         ItemKind::Role => Storage::Documents(ROLES),
         ItemKind::Group => Storage::Documents(GROUPS),
+        ItemKind::Environment => Storage::Environment,
         ItemKind::User => Storage::Users,
         ItemKind::Category => Storage::Documents(CATEGORIES),
         ItemKind::Dictionary => Storage::Assets(AssetKind::Dictionary),
@@ -67,6 +69,7 @@ pub(crate) fn find(
 ) -> Result<Option<Object>, AdminError> {
     Ok(match storage(kind) {
         Storage::Documents(kind) => Object::of(kind.get(state, environment, id)?, |_| false),
+        Storage::Environment => Object::of(query::environment(state, environment)?, |_| false),
         Storage::Users => Object::of(User::get(state, &UserId::unchecked(id))?, |it| !it.disabled),
         Storage::Assets(kind) => Object::of(kind.get(state, environment, id)?, |it| it.is_deployed),
         Storage::Apis => {
@@ -107,7 +110,7 @@ pub(crate) fn names(
                 [it.id.to_string(), it.name]
             })
         }
-        Storage::Subscriptions => Page {
+        Storage::Environment | Storage::Subscriptions => Page {
             items: Vec::new(),
             next: None,
         },

@@ -21,7 +21,7 @@ use crate::{
     apis::{Apis, Assets, Categories},
     consumers::{Applications, Subscriptions},
     driver::{self, Job, Migration, Progress, Task},
-    identity::{Groups, Roles, Users},
+    identity::{Environments, Groups, Roles, Users},
     importer::{FileSettings, Importer},
     objects,
     record::{self, ID_CHARS_MAX, Migrated, Records, Source},
@@ -84,6 +84,7 @@ fn importer(kind: ItemKind) -> &'static dyn Importer {
     match kind {
         ItemKind::Role => &Roles,
         ItemKind::Group => &Groups,
+        ItemKind::Environment => &Environments,
         ItemKind::User => &Users,
         ItemKind::Category => &Categories,
         ItemKind::Dictionary | ItemKind::SharedPolicyGroup | ItemKind::Organization => &Assets,

@@ -1,6 +1,6 @@
 //! Roles, groups, users and memberships.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -15,10 +15,20 @@ pub struct RoleBody {
     pub permissions: BTreeMap<String, String>,
 }
 
-/// A group, as the `spec` of its manifest. Its members are in the grants of the users.
+/// A group. Its members are in the grants of the users.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupBody {
     pub description: String,
+    /// The API role that all its members have.
+    pub api_role: Option<RoleRef>,
+}
+
+/// What an environment requires of publishers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EnvironmentBody {
+    pub requires_review: bool,
+    /// The names of the groups that may use each restricted sharding tag.
+    pub restricted_tags: BTreeMap<String, BTreeSet<String>>,
 }
 
 /// An account without a password.
@@ -51,6 +61,19 @@ pub struct Grant {
     pub with: Party,
     /// Empty for a user in a group.
     pub roles: Vec<RoleRef>,
+    /// Whether the claims of the user's login provider replace it at each login.
+    pub is_mapped: bool,
+}
+
+impl Grant {
+    /// Returns a membership that no login replaces.
+    pub fn new(with: Party, roles: Vec<RoleRef>) -> Self {
+        Self {
+            with,
+            roles,
+            is_mapped: false,
+        }
+    }
 }
 
 /// The other side of an item's membership.
@@ -63,6 +86,9 @@ pub enum Party {
     Item(ItemKey),
     /// The ID of a group whose members could not be read. The user neither joins nor leaves it, or its role groups.
     UnreadGroup(String),
+    /// An API or application that could not be read, or without an ID any of them. Its roles here may be outdated, so the user
+    /// cannot join its groups.
+    UnreadObject(ItemKind, Option<String>),
 }
 
 /// A role of a grant.

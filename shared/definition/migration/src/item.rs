@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     apis::{ApiBody, AssetBody, CategoryBody},
     consumers::{ApplicationBody, SubscriptionBody},
-    identity::{Grant, GroupBody, RoleBody, UserBody},
+    identity::{EnvironmentBody, Grant, GroupBody, RoleBody, UserBody},
     key::ItemKey,
 };
 
@@ -44,6 +44,7 @@ impl Item {
 pub enum Body {
     Role(RoleBody),
     Group(GroupBody),
+    Environment(EnvironmentBody),
     User(UserBody),
     Category(CategoryBody),
     Asset(AssetBody),

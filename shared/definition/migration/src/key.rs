@@ -26,6 +26,8 @@ use strum::{Display, EnumString, VariantArray};
 pub enum ItemKind {
     Role,
     Group,
+    /// The environment's rules for publishers.
+    Environment,
     User,
     Category,
     Dictionary,

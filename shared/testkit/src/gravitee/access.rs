@@ -14,14 +14,27 @@ impl Api {
     /// Returns the status of the gateway's response to a request with this key (`AbstractSecurityPlan`).
     #[must_use]
     pub fn status_for(&self, key: Option<&str>) -> u16 {
+        self.status(Security::ApiKey, |it| {
+            key.is_some_and(|key| it.has_valid_key(key))
+        })
+    }
+
+    /// As [`Self::status_for`], with the token or the certificate of an application.
+    #[must_use]
+    pub fn status_for_client(&self, security: Security, application: usize) -> u16 {
+        self.status(security, |it| it.application == application)
+    }
+
+    fn status(&self, security: Security, is_callers: impl Fn(&Subscription) -> bool) -> u16 {
         let is_served =
             self.state == ApiState::Started && matches!(self.kind, ApiKind::V2 | ApiKind::V4);
         let Some(deployed) = self.deployments.last().filter(|_| is_served) else {
             return 404;
         };
         let is_admitted = deployed.plans.iter().enumerate().any(|(index, plan)| {
-            let admits =
-                |it: &Subscription| it.plan == index && key.is_some_and(|key| it.admits(key));
+            let admits = |it: &Subscription| {
+                it.plan == index && plan.security == security && it.is_in_force() && is_callers(it)
+            };
             matches!(plan.status, "PUBLISHED" | "DEPRECATED")
                 && (plan.security == Security::Keyless || self.subscriptions.iter().any(admits))
         });
@@ -49,16 +62,18 @@ impl Api {
 }
 
 impl Subscription {
-    /// Returns whether the subscription is in force, and the key is a valid one of its own (`ApiKeyMapper`).
-    fn admits(&self, value: &str) -> bool {
-        let is_valid = |key: &Key| !key.is_revoked && !key.is_paused && !key.is_expired();
+    fn is_in_force(&self) -> bool {
         self.status == "ACCEPTED"
             && is_past(self.starting_ms)
             && !self.ending_ms.is_some_and(is_past)
-            && self
-                .keys
-                .iter()
-                .any(|key| key.value == value && is_valid(key))
+    }
+
+    /// Returns whether the key is a valid one of its own (`ApiKeyMapper`).
+    fn has_valid_key(&self, value: &str) -> bool {
+        let is_valid = |key: &Key| !key.is_revoked && !key.is_paused && !key.is_expired();
+        self.keys
+            .iter()
+            .any(|key| key.value == value && is_valid(key))
     }
 }
 

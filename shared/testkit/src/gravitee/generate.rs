@@ -41,7 +41,7 @@ impl Generated {
     ///
     /// | Index | Case |
     /// | --- | --- |
-    /// | 0, 1 | has an encrypted property |
+    /// | 0, 1 | has an encrypted property and a JWT plan; API 0 also has an mTLS plan |
     /// | 2, 3 | has undeployed edits, which include a keyless plan |
     /// | 4, 5 | is stopped |
     /// | 6, 7 | is private, is owned by a group, and has the name of API 0 or 1 |
@@ -62,6 +62,7 @@ impl Generated {
                 .collect(),
             applications: Vec::new(),
             has_groovy_flow: false,
+            requires_review: false,
             upstream,
             callback_url: format!("http://{upstream}/hook"),
         };
@@ -94,7 +95,19 @@ impl Generated {
                 keys: Vec::new(),
                 ..plain
             }),
-            Security::Keyless => {}
+            Security::Keyless | Security::Jwt | Security::Mtls => {}
+        }
+        if matches!(case, 12 | 13) {
+            // The JWT plans and the mTLS plan.
+            for (api, plan) in [(0, 5), (1, 5), (0, 6)] {
+                self.apis[first_api + api].subscriptions.push(Subscription {
+                    id: uuid(&format!("subscription/{api}/{plan}"), index),
+                    plan,
+                    status: if case == 12 { "ACCEPTED" } else { "PAUSED" },
+                    keys: Vec::new(),
+                    ..subscription(0, index)
+                });
+            }
         }
         self.applications.push(application);
     }
@@ -108,6 +121,11 @@ fn user(index: usize) -> User {
             "PENDING"
         } else {
             "ACTIVE"
+        },
+        source: if index % USERS == 3 {
+            "corp"
+        } else {
+            "gravitee"
         },
         organization_role: if index == 0 { "ADMIN" } else { "USER" },
         environment_role: match index % USERS {
@@ -211,7 +229,7 @@ fn plans(api: &str, case: usize, excluded: usize) -> Vec<Plan> {
         status,
         excluded_groups: Vec::new(),
     };
-    match case {
+    let mut plans = match case {
         10 => vec![plan("Push", Security::Push, "PUBLISHED")],
         11 => vec![plan("Free", Security::Keyless, "PUBLISHED")],
         _ => vec![
@@ -224,7 +242,10 @@ fn plans(api: &str, case: usize, excluded: usize) -> Vec<Plan> {
             plan("Retired", Security::ApiKey, "CLOSED"),
             plan("Free", Security::Keyless, "STAGING"),
         ],
-    }
+    };
+    plans.extend((case < 2).then(|| plan("Tokens", Security::Jwt, "PUBLISHED")));
+    plans.extend((case == 0).then(|| plan("Certificates", Security::Mtls, "PUBLISHED")));
+    plans
 }
 
 fn pages(api: &str, case: usize, excluded: usize) -> Vec<Page> {

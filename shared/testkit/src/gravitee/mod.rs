@@ -4,6 +4,7 @@
 //! it. Both follow the source of Gravitee 4.6.29, and share no code with `tidegate migrate`.
 
 mod access;
+mod credentials;
 mod generate;
 mod id;
 mod model;

@@ -21,6 +21,7 @@ pub struct Generated {
     pub applications: Vec<Application>,
     /// Whether the organisation's flow has a Groovy step.
     pub has_groovy_flow: bool,
+    pub requires_review: bool,
     /// The endpoint of every proxy API.
     pub upstream: SocketAddr,
     /// The callback of every webhook.
@@ -33,6 +34,8 @@ pub struct User {
     pub id: String,
     pub name: String,
     pub status: &'static str,
+    /// `gravitee`, or the provider `corp`, which maps groups at each login.
+    pub source: &'static str,
     pub organization_role: &'static str,
     pub environment_role: &'static str,
 }
@@ -145,6 +148,8 @@ pub struct Plan {
 pub enum Security {
     Keyless,
     ApiKey,
+    Jwt,
+    Mtls,
     Push,
 }
 

@@ -58,8 +58,10 @@ impl Request<'_> {
             ["users"] => self.query.page_v1(users, identity::listed_user)?,
             ["users", id] => identity::user(find(users, "user", id)?),
             ["configuration", "rolescopes", scope, "roles"] => identity::roles_of(scope),
-            ["configuration", "tags"] => json!([{"id": "internal", "name": "Internal"}]),
-            ["configuration", "tenants" | "entrypoints" | "identities"] => json!([]),
+            ["configuration", "tags"] => identity::tags(self.model),
+            ["configuration", "identities"] => json!([{"id": "corp", "sync": true}]),
+            ["configuration", "identities", "corp"] => identity::provider(self.model),
+            ["configuration", "tenants" | "entrypoints"] => json!([]),
             _ => return Err(NO_ROUTE),
         })
     }
@@ -69,6 +71,7 @@ impl Request<'_> {
         let application = |id: &str| find(&model.applications, "application", id);
         Ok(match path {
             [] => assets::environment("DEFAULT"),
+            ["settings"] => json!({"apiReview": {"enabled": model.requires_review}}),
             ["configuration", "groups"] => model
                 .groups
                 .iter()

@@ -31,8 +31,12 @@ impl WriteRule for RequiredReviews {
     }
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        let mut changes = write.changes();
+        if write.prepared.is_reviewed {
+            changes.to_mut().retain(|op| !matches!(op, Op::Deploy(_)));
+        }
         // Reviews that only follow a draft are neither audited nor reported.
-        let followed = enforce(write.state, write.txn, &write.changes())?;
+        let followed = enforce(write.state, write.txn, &changes)?;
         write.records.append(followed);
         Ok(())
     }

@@ -14,7 +14,7 @@ use tidegate_migration_item::{Exposure, PlanExposure};
 use tidegate_model::{Kind, api::SecurityKind, deployed_part::deployed_part};
 
 use super::{documents, pages, stored};
-use crate::importer::Context;
+use crate::{identity::is_reviewed_in_gravitee, importer::Context};
 
 /// Withdraws what Gravitee gave `before` and does not give `now`.
 pub(super) fn narrow(
@@ -134,7 +134,9 @@ fn withdraw_plans(
         plans.retain(|plan| !plan_id(plan).is_some_and(&is_closed));
     }
     let draft = lookup::document(&record)?;
-    let rejection = if EnvironmentSettings::read(&cx.after, cx.environment)?.requires_review() {
+    let rejection = if EnvironmentSettings::read(&cx.after, cx.environment)?.requires_review()
+        && !is_reviewed_in_gravitee(cx)?
+    {
         Some("a deployment needs a review".to_owned())
     } else {
         let (document, _) = restored(&draft, &deployed, &BTreeSet::new());

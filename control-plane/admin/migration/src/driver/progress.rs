@@ -10,7 +10,7 @@ use tidegate_proto::admin::v1::{MigrateItemResponse, Notice, migrate_item_respon
 use tonic::Status;
 
 use super::{job::Task, stages::Stage, transaction::StageResult};
-use crate::importer::notice;
+use crate::{grants::UNFINISHED, importer::notice};
 
 /// Maximum number of notices, and of problems, in one response.
 const FINDINGS_MAX: usize = 1000;
@@ -69,8 +69,15 @@ impl Progress {
             }
         }
         let has_failed = done.response.outcome() == Outcome::Failed;
+        let repeats = done
+            .response
+            .problems
+            .iter()
+            .any(|it| it.code == UNFINISHED);
+        done.response.problems.retain(|it| it.code != UNFINISHED);
         self.add(done.response);
         match stage {
+            _ if repeats => self.stages.push_front(stage),
             Stage::Put { .. } if has_failed => self.stages.push_back(Stage::CloseOutdated),
             Stage::Put { step, .. } if done.continues => self.stages.push_back(Stage::Put {
                 step: step + 1,

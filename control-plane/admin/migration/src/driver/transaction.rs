@@ -6,12 +6,14 @@ use prost::Message as _;
 use serde::Deserialize as _;
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
+use tidegate_migration_item::ItemKind;
 use tidegate_proto::admin::v1::{MigrateItemResponse, migrate_item_response::Outcome};
 use tidegate_state::StateReader;
 
 use super::{digest::Digest, job::Job};
 use crate::{
     grants::{self, Memo, Mode},
+    identity::is_reviewed_in_gravitee,
     importer::{Context, Importer},
     objects,
     record::{Migrated, Record, Status},
@@ -152,6 +154,8 @@ impl<'a> Transaction<'a> {
                 .put(key, self.before.as_ref(), &self.record);
             self.cx.write.append(record);
         }
+        self.cx.write.is_reviewed =
+            self.cx.key.kind == ItemKind::Api && is_reviewed_in_gravitee(&self.cx)?;
         let response = MigrateItemResponse {
             outcome: outcome.into(),
             notices: self.cx.notices,

@@ -8,5 +8,5 @@ mod tests;
 
 pub(crate) use self::{
     merge::Mode,
-    reconcile::{Memo, reconcile},
+    reconcile::{Memo, UNFINISHED, reconcile},
 };

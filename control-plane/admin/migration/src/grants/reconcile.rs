@@ -14,8 +14,11 @@ use super::{
 };
 use crate::importer::Context;
 
-/// Maximum memberships that one call changes. With their audit records, they must fit in a transaction.
-const CHANGES_MAX: usize = 1000;
+/// Maximum memberships that one transaction changes, so that their audit records fit in it.
+pub(super) const CHANGES_MAX: usize = 1000;
+
+/// The code of the problem that makes the driver repeat a stage, because more memberships must change.
+pub(crate) const UNFINISHED: &str = "more-members";
 
 /// The roles that runs have written.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -36,6 +39,8 @@ struct Entry {
     before: Versions,
     /// `None` if Gravitee has withdrawn it.
     wanted: Option<Roles>,
+    /// Whether the next login is to replace it.
+    is_mapped: bool,
 }
 
 /// Brings the memberships of the object `id` in line with `wanted`. Those that only exist here stay.
@@ -65,21 +70,18 @@ pub(crate) fn reconcile(
     let edited_groups: BTreeSet<_> = edited
         .filter_map(|entry| source_group(&entry.party))
         .collect();
-    let mut changes = 0;
+    let (unread, mut changes) = (unread_objects(wanted), 0);
     for entry in &entries {
         let after = entry.decide(cx, &edited_groups, mode)?;
-        if after.here != entry.before.here {
+        if after.here != entry.before.here
+            || (!after.here.is_empty() && entry.is_mapped != entry.membership.is_mapped)
+        {
             if changes == CHANGES_MAX {
-                let message =
-                    format!("a run changes at most {CHANGES_MAX} of its memberships; run again");
-                cx.needs_work("too-many-members", "members", message);
+                cx.needs_work(UNFINISHED, "members", "more memberships must change");
                 break;
             }
             changes += 1;
-            if let Some(previous) = entry.displaced_owner(cx, &after)? {
-                stored::write(cx, &previous, &Roles::new())?;
-            }
-            stored::write(cx, &entry.membership, &after.here)?;
+            entry.write(cx, &after, &unread)?;
         }
         if mode == Mode::Full
             && entry
@@ -113,11 +115,13 @@ fn entries(
     for grant in wanted {
         if let Party::UnreadGroup(group) = &grant.with {
             unread.insert(group.as_str());
-        } else {
+        } else if !matches!(grant.with, Party::UnreadObject(..)) {
             grants.insert(grant.with.clone(), Some(grant));
         }
     }
     grants.retain(|party, _| source_group(party).is_none_or(|group| !unread.contains(group)));
+    let has_logged_in = stored::has_logged_in(cx, id)?;
+    let is_complete = unread_objects(wanted).is_empty();
     let mut entries = Vec::new();
     for (party, grant) in grants {
         let Some((membership, here)) = stored::find(cx, id, &party)? else {
@@ -127,10 +131,20 @@ fn entries(
             written.remove(&party);
             continue;
         };
-        // The claims of the OpenID provider decide it at each login.
-        if membership.is_mapped {
+        let follows_claims = grant.is_some_and(|grant| grant.is_mapped);
+        // From the first login here, the user's claims are newer than Gravitee's copy of them.
+        if has_logged_in && (membership.is_mapped || (follows_claims && here.is_empty())) {
+            written.remove(&party);
             continue;
         }
+        // An unread API may exclude the group, and a membership that was added here stays manual.
+        let takes_flag =
+            here.is_empty() || (is_complete && !has_logged_in && written.contains_key(&party));
+        let is_mapped = if takes_flag {
+            follows_claims
+        } else {
+            membership.is_mapped
+        };
         let wanted = grant
             .map(|grant| stored::roles(cx, &membership.target, grant, mode))
             .transpose()?;
@@ -143,6 +157,7 @@ fn entries(
             membership,
             before,
             wanted,
+            is_mapped,
         });
     }
     Ok(entries)
@@ -178,6 +193,25 @@ impl Entry {
         Ok(after)
     }
 
+    fn write(
+        &self,
+        cx: &mut Context<'_>,
+        after: &Versions,
+        unread: &BTreeSet<&Party>,
+    ) -> Result<(), AdminError> {
+        if self.before.here.is_empty() {
+            stored::require_current_roles(cx, &self.membership.target, unread)?;
+        }
+        if let Some(previous) = self.displaced_owner(cx, after)? {
+            stored::write(cx, &previous, &Roles::new())?;
+        }
+        let membership = Membership {
+            is_mapped: self.is_mapped,
+            ..self.membership.clone()
+        };
+        stored::write(cx, &membership, &after.here)
+    }
+
     /// Returns the membership of another primary owner, if this member is to become it.
     fn displaced_owner(
         &self,
@@ -198,6 +232,13 @@ impl Entry {
         );
         cx.differs("membership-edited", "members", message);
     }
+}
+
+fn unread_objects(grants: &[Grant]) -> BTreeSet<&Party> {
+    let parties = grants.iter().map(|grant| &grant.with);
+    parties
+        .filter(|party| matches!(party, Party::UnreadObject(..)))
+        .collect()
 }
 
 fn source_group(party: &Party) -> Option<&str> {

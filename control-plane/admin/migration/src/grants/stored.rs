@@ -1,10 +1,15 @@
 //! Finds and writes the membership that a grant stands for.
 
-use tidegate_control_access::{Member, Membership, Target};
+use std::collections::BTreeSet;
+
+use tidegate_control_access::{Member, Membership, Target, User};
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_control_admin_identity::members;
 use tidegate_migration_item::{Grant, ItemKey, ItemKind, Party, RoleRef};
-use tidegate_model::access::{PRIMARY_OWNER, ROLES_MAX};
+use tidegate_model::{
+    ErrorCode,
+    access::{PRIMARY_OWNER, ROLES_MAX},
+};
 use tidegate_state::{ApiId, ApplicationId, UserId};
 
 use super::merge::{Mode, Roles};
@@ -107,6 +112,42 @@ pub(super) fn report_missing(cx: &mut Context<'_>, key: &ItemKey, mode: Mode) {
         let message = format!("a membership needs {key}, which has not moved or was deleted here");
         cx.differs("membership-not-moved", "members", message);
     }
+}
+
+/// Returns whether the object `id` is a user who has logged in here through the OpenID provider.
+pub(super) fn has_logged_in(cx: &Context<'_>, id: &str) -> Result<bool, AdminError> {
+    Ok(cx.key.kind == ItemKind::User
+        && User::get(&cx.after, &UserId::unchecked(id))?
+            .is_some_and(|user| !user.value.external_id.is_empty()))
+}
+
+/// Fails if `joined` is a group with a role in one of the `unread` objects, because Gravitee may have withdrawn that role.
+pub(super) fn require_current_roles(
+    cx: &Context<'_>,
+    joined: &Target,
+    unread: &BTreeSet<&Party>,
+) -> Result<(), AdminError> {
+    let group = match joined {
+        Target::Group(group) if !unread.is_empty() => group,
+        _ => return Ok(()),
+    };
+    for Membership { target, .. } in Membership::all_of(&cx.after, &Member::Group(group.clone()))? {
+        let (kind, id) = match &target {
+            Target::Api(_, id) => (ItemKind::Api, id.to_string()),
+            Target::Application(_, id) => (ItemKind::Application, id.to_string()),
+            _ => continue,
+        };
+        if [None, Some(id)]
+            .into_iter()
+            .any(|id| unread.contains(&Party::UnreadObject(kind, id)))
+        {
+            let message = format!(
+                "the user cannot join the group {group:?} while its role in {target} cannot be read from Gravitee; run again"
+            );
+            return Err(AdminError::precondition(ErrorCode::NotFound, message));
+        }
+    }
+    Ok(())
 }
 
 /// Gives a membership these roles, or removes it if there are none.

@@ -1,11 +1,12 @@
-use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Target};
+use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Target, USERS, User};
 use tidegate_control_admin_core::testing::{ENV, SHOP, user};
 use tidegate_control_admin_identity::members::line;
 use tidegate_migration_item::{
     Body, Grant, GroupBody, Item, ItemKey, ItemKind, Party, RoleRef, UserBody,
 };
 use tidegate_model::access::{OWNER, PRIMARY_OWNER, USER};
-use tidegate_state::{Collection as _, EnvironmentId};
+use tidegate_proto::admin::v1::migrate_item_response::Outcome;
+use tidegate_state::{Collection as _, EnvironmentId, UserId};
 
 use super::*;
 use crate::{
@@ -34,6 +35,21 @@ fn item(id: &str, body: Body) -> Item {
     }
 }
 
+fn kim(grants: Vec<Grant>) -> Item {
+    Item {
+        grants,
+        ..item("kim", Body::User(UserBody::default()))
+    }
+}
+
+fn in_group(id: &str) -> Grant {
+    Grant::new(Party::Item(key(id)), Vec::new())
+}
+
+fn of_kim(fixture: &Fixture) -> Vec<Membership> {
+    Membership::all_of(&fixture.cluster.state, &user("kim")).unwrap()
+}
+
 fn shop() -> Target {
     Target::api(ENV, SHOP)
 }
@@ -57,9 +73,11 @@ impl Migration {
     fn run(&mut self, mode: Mode, members: &[(&str, &str)]) -> Vec<String> {
         let grants: Vec<_> = members
             .iter()
-            .map(|&(id, role)| Grant {
-                with: Party::Item(key(id)),
-                roles: vec![RoleRef::BuiltIn(role.to_owned())],
+            .map(|&(id, role)| {
+                Grant::new(
+                    Party::Item(key(id)),
+                    vec![RoleRef::BuiltIn(role.to_owned())],
+                )
             })
             .collect();
         let (api, memo) = (ItemKey::new(ItemKind::Api, "shop"), &mut self.memo);
@@ -79,17 +97,8 @@ impl Migration {
 
     /// Migrates kim with these groups, and returns whether kim is in the team.
     fn join(&mut self, group: Option<Party>) -> bool {
-        let grants = Vec::from_iter(group.map(|with| Grant {
-            with,
-            roles: Vec::new(),
-        }));
-        self.fixture.put(
-            &Users,
-            &Item {
-                grants,
-                ..item("kim", Body::User(UserBody::default()))
-            },
-        );
+        let grants = Vec::from_iter(group.map(|with| Grant::new(with, Vec::new())));
+        self.fixture.put(&Users, &kim(grants));
         self.fixture
             .cluster
             .principal("kim")
@@ -159,4 +168,60 @@ fn a_user_leaves_neither_an_unread_group_nor_that_of_another_environment() {
     assert!(migration.join(None));
     migration.fixture.source.environment.clear();
     assert!(!migration.join(None));
+}
+
+#[test]
+fn no_user_joins_a_group_that_has_a_role_in_an_unread_api() {
+    let mut migration = Migration::new();
+    migration.run(Mode::Full, &[("team", OWNER)]);
+    for (unread, outcome, count) in [
+        (Some("shop"), Outcome::Failed, 0),
+        (None, Outcome::Failed, 0),
+        (Some("other"), Outcome::Updated, 1),
+        (Some("shop"), Outcome::Unchanged, 1),
+    ] {
+        let party = Party::UnreadObject(ItemKind::Api, unread.map(str::to_owned));
+        let item = kim(vec![in_group("team"), Grant::new(party, Vec::new())]);
+        assert_eq!(migration.fixture.put(&Users, &item).outcome(), outcome);
+        assert_eq!(of_kim(&migration.fixture).len(), count, "{unread:?}");
+    }
+}
+
+#[test]
+fn a_mapped_membership_follows_gravitee_until_the_first_login() {
+    let mut fixture = Migration::new().fixture;
+    let mapped = kim(vec![Grant {
+        is_mapped: true,
+        ..in_group("team")
+    }]);
+    fixture.put(&Users, &mapped);
+    assert!(of_kim(&fixture)[0].is_mapped);
+    fixture.restrict(&Users, &kim(Vec::new()));
+    assert!(of_kim(&fixture).is_empty());
+
+    let stored = User::get(&fixture.cluster.state, &UserId::unchecked("kim"));
+    let mut account = stored.unwrap().unwrap().value;
+    account.external_id.push_str("bound");
+    fixture
+        .cluster
+        .write(USERS.put_op(EnvironmentId::NONE, account.record()));
+    assert!(fixture.put(&Users, &mapped).notices.is_empty());
+    assert!(of_kim(&fixture).is_empty());
+}
+
+#[test]
+fn one_call_changes_more_memberships_than_one_transaction() {
+    let (mut fixture, mut many) = (Fixture::default(), kim(Vec::new()));
+    for index in 0..=super::reconcile::CHANGES_MAX {
+        let id = format!("team{index}");
+        fixture.put(&Groups, &item(&id, Body::Group(GroupBody::default())));
+        many.grants.push(in_group(&id));
+    }
+    assert!(fixture.put(&Users, &many).problems.is_empty());
+    assert_eq!(of_kim(&fixture).len(), many.grants.len());
+    assert_eq!(
+        fixture.remove(&Users, &many.key).outcome(),
+        Outcome::Removed
+    );
+    assert!(of_kim(&fixture).is_empty());
 }

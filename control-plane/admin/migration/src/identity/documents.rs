@@ -1,4 +1,4 @@
-//! Reads and writes the documents of roles and groups.
+//! Reads and writes the documents of roles, groups and environments.
 
 use serde_json::Value;
 use tidegate_control_access::decode;
@@ -30,9 +30,14 @@ pub(super) fn put(
     id: &str,
     spec: Value,
 ) -> Result<(), AdminError> {
-    let violations = (kind.0.definition().validate)(&spec);
+    validate(kind, &spec)?;
+    store(cx, kind, id, spec)
+}
+
+pub(super) fn validate(kind: Plain, spec: &Value) -> Result<(), AdminError> {
+    let violations = (kind.0.definition().validate)(spec);
     match violations.is_empty() {
-        true => store(cx, kind, id, spec),
+        true => Ok(()),
         false => Err(AdminError::Invalid(violations)),
     }
 }

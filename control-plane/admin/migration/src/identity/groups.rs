@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 use tidegate_control_admin_core::{AdminError, resource::plain::Plain};
 use tidegate_control_admin_identity::users;
-use tidegate_migration_item::{Body, Item};
+use tidegate_migration_item::{Body, Item, RoleRef};
+use tidegate_model::access::USER;
 
 use super::documents;
 use crate::importer::{Context, Importer};
@@ -29,7 +30,21 @@ impl Importer for Groups {
         let id = cx
             .resolve(&item.key)?
             .unwrap_or_else(|| self.local_id(item));
-        documents::put(cx, KIND, &id, json!(body))
+        let role = match &body.api_role {
+            Some(RoleRef::BuiltIn(name)) => Some(name.clone()),
+            Some(RoleRef::Custom(key)) => cx.resolve(key)?,
+            None => None,
+        };
+        if body.api_role.is_some() && role.is_none() {
+            cx.needs_work(
+                "default-role",
+                "apiRole",
+                "its API role has not moved or was deleted here; move that first",
+            );
+        }
+        let spec =
+            json!({"description": body.description, "apiRole": role.as_deref().unwrap_or(USER)});
+        documents::put(cx, KIND, &id, spec)
     }
 
     fn restrict(&self, _cx: &mut Context<'_>, _id: &str, _item: &Item) -> Result<(), AdminError> {

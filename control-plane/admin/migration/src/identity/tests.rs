@@ -1,11 +1,14 @@
 use serde_json::{Value, json};
-use tidegate_control_access::{ROLES, USERS, User, role};
-use tidegate_migration_item::{Body, Item, ItemKey, ItemKind, RoleBody, UserBody, UserLink};
+use tidegate_control_access::{ENVIRONMENTS, ROLES, USERS, User, role};
+use tidegate_control_admin_core::{environment_settings::EnvironmentSettings, testing::ENV};
+use tidegate_migration_item::{
+    Body, EnvironmentBody, Item, ItemKey, ItemKind, RoleBody, UserBody, UserLink,
+};
 use tidegate_model::access::Scope;
 use tidegate_proto::admin::v1::migrate_item_response::Outcome;
 use tidegate_state::{Collection as _, EnvironmentId, UserId};
 
-use super::{Roles, Users};
+use super::{Environments, Roles, Users, is_reviewed_in_gravitee};
 use crate::testing::Fixture;
 
 fn item(kind: ItemKind, name: &str, body: Body) -> Item {
@@ -110,4 +113,49 @@ fn an_edited_role_loses_only_what_gravitee_withdraws() {
     assert_eq!(permissions(&fixture), json!({"LOG": "R", "PLAN": "R"}));
     fixture.remove(&Roles, &changed.key);
     assert_eq!(permissions(&fixture), json!({}));
+}
+
+/// Requires reviews, and restricts the tag `dmz` to these groups.
+fn rules(groups: &[&str]) -> Item {
+    let groups = groups.iter().copied().map(str::to_owned).collect();
+    let body = EnvironmentBody {
+        requires_review: true,
+        restricted_tags: [("dmz".to_owned(), groups)].into(),
+    };
+    item(ItemKind::Environment, "prod", Body::Environment(body))
+}
+
+fn settings(fixture: &Fixture) -> Value {
+    let found = EnvironmentSettings::read(&fixture.cluster.state, ENV).unwrap();
+    json!([found.requires_review(), found.restricted_tags()])
+}
+
+#[test]
+fn reviews_that_were_turned_on_here_stay_on_and_cover_the_migration() {
+    for is_own in [false, true] {
+        let (mut fixture, wanted) = (Fixture::default(), rules(&["a"]));
+        fixture.source.environment.clone_from(&wanted.key.id);
+        fixture
+            .cluster
+            .put(ENVIRONMENTS, ENV, &json!({"review": is_own}));
+        for outcome in [Outcome::Created, Outcome::Unchanged] {
+            assert_eq!(fixture.put(&Environments, &wanted).outcome(), outcome);
+        }
+        assert_eq!(settings(&fixture), json!([true, {"dmz": ["a"]}]));
+        let is_exempt = fixture.with(&wanted.key, |cx| is_reviewed_in_gravitee(cx));
+        assert_eq!(is_exempt.unwrap(), !is_own);
+        fixture.remove(&Environments, &wanted.key);
+        assert_eq!(settings(&fixture), json!([is_own, {}]));
+    }
+}
+
+#[test]
+fn an_edited_tag_loses_only_the_groups_that_gravitee_withdraws() {
+    let (mut fixture, changed) = (Fixture::default(), rules(&["a", "d"]));
+    fixture.put(&Environments, &rules(&["a", "b"]));
+    let edited = json!({"restrictedTags": {"dmz": ["a", "b", "c"]}});
+    fixture.cluster.put(ENVIRONMENTS, ENV, &edited);
+    fixture.restrict(&Environments, &changed);
+    fixture.put(&Environments, &changed);
+    assert_eq!(settings(&fixture), json!([false, {"dmz": ["a", "c"]}]));
 }

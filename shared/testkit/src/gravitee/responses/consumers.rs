@@ -17,6 +17,9 @@ pub(crate) fn application(model: &Generated, application: &Application) -> Value
         team,
         ..
     } = application;
+    let tls = application
+        .certificate()
+        .map(|pem| json!({"client_certificate": pem}));
     let mode = if application.has_shared_key {
         "SHARED"
     } else {
@@ -26,7 +29,7 @@ pub(crate) fn application(model: &Generated, application: &Application) -> Value
         "id": id, "name": name, "description": "A generated application", "status": status,
         "type": "SIMPLE", "origin": "MANAGEMENT", "created_at": PAST_MS, "updated_at": PAST_MS,
         "owner": owner(model, team), "groups": group_ids(model, &team.groups), "api_key_mode": mode,
-        "settings": {"app": {"type": "web", "client_id": application.client_id}},
+        "settings": {"app": {"type": "web", "client_id": application.client_id}, "tls": tls},
     })
 }
 

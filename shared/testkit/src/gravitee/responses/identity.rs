@@ -18,7 +18,7 @@ pub(super) fn email(user: &User) -> String {
 pub(crate) fn listed_user(user: &User) -> Value {
     json!({
         "id": user.id, "organizationId": "DEFAULT", "firstname": user.name, "displayName": user.name,
-        "email": email(user), "source": "gravitee", "sourceId": email(user), "status": user.status,
+        "email": email(user), "source": user.source, "sourceId": email(user), "status": user.status,
         "created_at": PAST_MS, "updated_at": PAST_MS, "loginCount": 1, "number_of_active_tokens": 0,
     })
 }
@@ -65,6 +65,20 @@ pub(crate) fn roles_of(wanted: &str) -> Value {
             )
         })
         .collect()
+}
+
+/// Returns an `IdentityProviderEntity`.
+pub(crate) fn provider(model: &Generated) -> Value {
+    let mapping = json!({"condition": "{true}", "groups": group_ids(model, &[0])});
+    json!({"id": "corp", "type": "OIDC", "syncMappings": true, "groupMappings": [mapping], "roleMappings": []})
+}
+
+/// Returns a list of `TagEntity`.
+pub(crate) fn tags(model: &Generated) -> Value {
+    json!([
+        {"id": "internal", "name": "Internal"},
+        {"id": "dmz", "name": "Perimeter", "restricted_groups": group_ids(model, &[0])},
+    ])
 }
 
 /// Returns a `GroupEntity`.

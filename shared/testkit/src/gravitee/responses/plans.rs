@@ -8,6 +8,7 @@ use super::{
     json::{date, label, merged},
 };
 use crate::gravitee::{
+    credentials::JWT_KEY,
     id::uuid,
     model::{Api, ApiKind, Generated, PAST_MS, Plan, Security},
 };
@@ -16,7 +17,18 @@ fn security(plan: &Plan) -> Option<&'static str> {
     match plan.security {
         Security::Keyless => Some("KEY_LESS"),
         Security::ApiKey => Some("API_KEY"),
+        Security::Jwt => Some("JWT"),
+        Security::Mtls => Some("MTLS"),
         Security::Push => None,
+    }
+}
+
+fn configuration(plan: &Plan) -> Value {
+    match plan.security {
+        Security::Jwt => {
+            json!({"signature": "HMAC_HS256", "publicKeyResolver": "GIVEN_KEY", "resolverParameter": JWT_KEY})
+        }
+        _ => json!({}),
     }
 }
 
@@ -45,7 +57,7 @@ fn details(api: &Api, plan: &Plan) -> Value {
 pub(crate) fn managed(model: &Generated, api: &Api, plan: &Plan) -> Value {
     let fields = json!({
         "id": plan.id, "name": plan.name, "apiId": api.id, "definitionVersion": version(api),
-        "security": security(plan).map(|kind| json!({"type": kind, "configuration": {}})),
+        "security": security(plan).map(|kind| json!({"type": kind, "configuration": configuration(plan)})),
         "mode": (api.kind != ApiKind::V2).then(|| mode(plan)), "status": plan.status,
         "excludedGroups": group_ids(model, &plan.excluded_groups), "tags": [], "flows": [],
         "commentRequired": false, "createdAt": date(PAST_MS), "updatedAt": date(PAST_MS),
@@ -66,12 +78,12 @@ pub(super) fn exported_v2(model: &Generated, api: &Api, plan: &Plan) -> Value {
 pub(super) fn deployed(api: &Api, plan: &Plan) -> Value {
     let fields = if api.kind == ApiKind::V2 {
         json!({
-            "api": api.id, "security": security(plan), "securityDefinition": "{}",
+            "api": api.id, "security": security(plan), "securityDefinition": configuration(plan).to_string(),
             "status": plan.status, "paths": {},
         })
     } else {
         json!({
-            "security": security(plan).map(|kind| json!({"type": label(kind), "configuration": {}})),
+            "security": security(plan).map(|kind| json!({"type": label(kind), "configuration": configuration(plan)})),
             "mode": label(mode(plan)), "status": label(plan.status),
         })
     };
