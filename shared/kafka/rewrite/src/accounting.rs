@@ -211,6 +211,11 @@ impl RecordReport {
         verdict
     }
 
+    /// Counts a record that was changed without [`Self::judge`].
+    pub(crate) fn count_changed(&mut self) {
+        self.batch.counts[RecordOutcome::Changed as usize] += 1;
+    }
+
     /// Counts the current batch as forwarded. Those of its `records` that only a producer check has seen have passed.
     pub(crate) fn forward_batch(&mut self, records: u64) {
         let Tally {

@@ -11,6 +11,7 @@ mod config_names;
 mod configs;
 mod contents;
 mod creation;
+mod encryption;
 mod endpoints;
 mod error_text;
 mod exceptions;

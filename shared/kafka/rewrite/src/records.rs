@@ -16,7 +16,10 @@ use tidegate_policy::{
     KafkaBatch, KafkaHeader, KafkaProducing, KafkaRecord, KafkaRecords, KafkaVerdict,
 };
 
-use crate::accounting::{Incident, RecordAction, RecordReport};
+use crate::{
+    accounting::{Incident, RecordAction, RecordReport},
+    encryption::convert_following,
+};
 
 /// Maximum decompressed size of an inspected batch. By default brokers accept batches of 1 MiB as
 /// sent.
@@ -412,6 +415,14 @@ pub(crate) fn apply(
                 rewriter.count_incompressible(if is_ciphertext { value_bytes } else { 0 });
                 move_from_policy_record(&mut policy_record, &mut record);
                 rewriter.replace(&records, &record).map_err(unwritable)?;
+                if let [step] = steps
+                    && let Some(cipher) = step.cipher(&policy_record)
+                {
+                    let fetched = (!location.is_produced).then_some(&location.offsets);
+                    let report = &mut budget.report;
+                    convert_following(cipher, batch, fetched, &mut records, &mut rewriter, report)
+                        .map_err(unwritable)?;
+                }
             }
             KafkaVerdict::Drop if !location.is_produced => rewriter.remove(&records),
             KafkaVerdict::Drop => return Err(reject(NOT_PRODUCIBLE.to_owned())),

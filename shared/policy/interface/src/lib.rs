@@ -59,10 +59,11 @@ pub use interceptor::{
     BodyReceiver, Interceptor, Invocation, LogMask, Reporter, Reporting, RequestStream,
 };
 pub use kafka::{
-    BindError, KafkaBatch, KafkaClient, KafkaConnection, KafkaDecoded, KafkaDecoding, KafkaHeader,
-    KafkaMeasure, KafkaNames, KafkaOperation, KafkaPolicy, KafkaProducing, KafkaRate, KafkaRecord,
-    KafkaRecords, KafkaResource, KafkaStep, KafkaTopicAction, KafkaTopicChange, KafkaTopicRules,
-    KafkaTopicSetting, KafkaTopicValue, KafkaUnreadable, KafkaUnreadableCause, KafkaVerdict,
+    BindError, KafkaBatch, KafkaCipher, KafkaClient, KafkaConnection, KafkaDecoded, KafkaDecoding,
+    KafkaHeader, KafkaMeasure, KafkaNames, KafkaOperation, KafkaPolicy, KafkaProducing, KafkaRate,
+    KafkaRecord, KafkaRecords, KafkaResource, KafkaStep, KafkaTopicAction, KafkaTopicChange,
+    KafkaTopicRules, KafkaTopicSetting, KafkaTopicValue, KafkaUnreadable, KafkaUnreadableCause,
+    KafkaVerdict,
 };
 pub use kafka_part::KafkaPart;
 pub use kind::{

@@ -230,7 +230,7 @@ impl Batch {
 
     /// The offset of a record.
     #[must_use]
-    pub fn offset(&self, record: &super::Record) -> i64 {
+    pub fn offset<B>(&self, record: &super::RecordOf<B>) -> i64 {
         self.base_offset().wrapping_add(record.offset_delta.into())
     }
 

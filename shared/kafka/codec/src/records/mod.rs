@@ -23,7 +23,7 @@ mod withheld;
 pub use batch::{Batch, Chunk, chunks};
 pub use builder::NewBatch;
 pub use compression::Compression;
-pub use record::{Header, Record, Records};
+pub use record::{Header, HeaderOf, Record, RecordOf, Records};
 pub use resizing::LargestRecord;
 pub use rewriter::BatchRewriter;
 pub use transactions::AbortedTransactions;

@@ -10,8 +10,13 @@ use crate::read::{ReadError, Reader};
 const HEADERS_MAX: usize = 10_000;
 
 /// A record. Its bytes are slices of the batch it came in.
+pub type Record = RecordOf<Bytes>;
+/// A header of a [`Record`].
+pub type Header = HeaderOf<Bytes>;
+
+/// A record with shared or borrowed bytes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Record {
+pub struct RecordOf<B> {
     /// Unused attribute bits.
     pub attributes: i8,
     /// Timestamp relative to the batch's first timestamp.
@@ -19,20 +24,20 @@ pub struct Record {
     /// Offset relative to the batch's base offset.
     pub offset_delta: i32,
     /// Its key.
-    pub key: Option<Bytes>,
+    pub key: Option<B>,
     /// Its value.
-    pub value: Option<Bytes>,
+    pub value: Option<B>,
     /// Its headers, in order; names may repeat.
-    pub headers: Vec<Header>,
+    pub headers: Vec<HeaderOf<B>>,
 }
 
 /// A header of a record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Header {
+pub struct HeaderOf<B> {
     /// Its name, in UTF-8.
-    pub name: Bytes,
+    pub name: B,
     /// Its value.
-    pub value: Option<Bytes>,
+    pub value: Option<B>,
 }
 
 /// The records of a batch, read one by one.
@@ -74,10 +79,30 @@ impl Records {
             };
         }
         self.begin = self.at;
-        self.at = record.read(&self.content, self.at)?;
+        self.at = record.read(&self.content, self.at, |part| self.content.slice_ref(part))?;
         self.left -= 1;
         self.read += 1;
         Ok(true)
+    }
+
+    /// Lends the next records to `accept`, which is cheaper than [`Self::read`]. The first that it declines stays unread.
+    ///
+    /// # Errors
+    /// `accept` fails. A malformed record stays unread, for [`Self::read`] to report.
+    pub fn read_while(
+        &mut self,
+        mut accept: impl FnMut(&mut RecordOf<&[u8]>) -> Result<bool, RecordError>,
+    ) -> Result<(), RecordError> {
+        let mut record = RecordOf::<&[u8]>::default();
+        while self.left > 0
+            && let Ok(end) = record.read(&self.content, self.at, |part| part)
+            && accept(&mut record)?
+        {
+            (self.begin, self.at) = (self.at, end);
+            self.left -= 1;
+            self.read += 1;
+        }
+        Ok(())
     }
 
     /// Returns the raw bytes of the last record read.
@@ -97,11 +122,15 @@ impl Records {
     }
 }
 
-impl Record {
+impl<B: AsRef<[u8]>> RecordOf<B> {
     /// Reads the record that begins `at` an offset of `content`, and returns where it ends.
-    fn read(&mut self, content: &Bytes, at: usize) -> Result<usize, RecordError> {
+    fn read<'a>(
+        &mut self,
+        content: &'a Bytes,
+        at: usize,
+        share: impl Fn(&'a [u8]) -> B + Copy,
+    ) -> Result<usize, RecordError> {
         let reader = &mut Reader::new(content, at);
-        let share = |part: &[u8]| content.slice_ref(part);
         let bytes_left = length(reader)?.ok_or(ReadError::InvalidLength)?;
         let end = reader.at().checked_add(bytes_left);
         let end = end.ok_or(ReadError::InvalidLength)?;
@@ -119,7 +148,7 @@ impl Record {
         for _ in 0..headers {
             let name = bytes(reader)?.ok_or(ReadError::UnexpectedNull)?;
             let value = bytes(reader)?;
-            self.headers.push(Header {
+            self.headers.push(HeaderOf {
                 name: share(name),
                 value: value.map(share),
             });
@@ -132,6 +161,11 @@ impl Record {
 
     /// Writes the record with its length.
     pub(super) fn write(&self, out: &mut Vec<u8>) {
+        self.write_with(self.value.as_ref(), out);
+    }
+
+    /// Writes the record with its length, and with another value.
+    pub(super) fn write_with(&self, value: Option<&impl AsRef<[u8]>>, out: &mut Vec<u8>) {
         let headers = self
             .headers
             .iter()
@@ -140,7 +174,7 @@ impl Record {
             + signed_size(self.timestamp_delta)
             + signed_size(self.offset_delta.into())
             + bytes_size(self.key.as_ref())
-            + bytes_size(self.value.as_ref())
+            + bytes_size(value)
             + length_size(self.headers.len())
             + headers.sum::<usize>();
         put_length(out, length);
@@ -148,7 +182,7 @@ impl Record {
         put_signed(out, self.timestamp_delta);
         put_signed(out, self.offset_delta.into());
         put_bytes(out, self.key.as_ref());
-        put_bytes(out, self.value.as_ref());
+        put_bytes(out, value);
         put_length(out, self.headers.len());
         for header in &self.headers {
             put_bytes(out, Some(&header.name));
@@ -169,8 +203,9 @@ fn length_size(length: usize) -> usize {
     signed_size(i64::try_from(length).unwrap_or(i64::MAX))
 }
 
-fn bytes_size(bytes: Option<&Bytes>) -> usize {
-    bytes.map_or(1, |bytes| length_size(bytes.len()) + bytes.len())
+fn bytes_size(bytes: Option<&impl AsRef<[u8]>>) -> usize {
+    let length = bytes.map(|bytes| bytes.as_ref().len());
+    length.map_or(1, |length| length_size(length) + length)
 }
 
 /// Reads a zigzag varint.
@@ -227,8 +262,8 @@ fn put_length(out: &mut Vec<u8>, length: usize) {
     put_signed(out, i64::try_from(length).unwrap_or(i64::MAX));
 }
 
-fn put_bytes(out: &mut Vec<u8>, bytes: Option<&Bytes>) {
-    match bytes {
+fn put_bytes(out: &mut Vec<u8>, bytes: Option<&impl AsRef<[u8]>>) {
+    match bytes.map(AsRef::as_ref) {
         None => put_signed(out, -1),
         Some(bytes) => {
             put_length(out, bytes.len());

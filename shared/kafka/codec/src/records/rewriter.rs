@@ -2,7 +2,7 @@
 
 use super::batch::{CHECKED, COMPRESSION_BITS, COUNT, HEADER_BYTES, LAST_OFFSET_DELTA};
 use super::builder::set_length_and_checksum;
-use super::{Batch, Compression, Record, RecordError, Records};
+use super::{Batch, Compression, Record, RecordError, RecordOf, Records};
 
 /// Builds a new batch with the same header. Records keep their offsets, so there may be gaps, as
 /// after log compaction. Consumers continue after the batch's last offset, even if it has no
@@ -72,6 +72,20 @@ impl<'o> BatchRewriter<'o> {
     pub fn replace(&mut self, records: &Records, record: &Record) -> Result<(), RecordError> {
         self.remove(records);
         record.write(self.out);
+        self.count_written()
+    }
+
+    /// Appends a record of [`Records::read_while`] with a new value. An earlier record must have been replaced or removed.
+    ///
+    /// # Errors
+    /// The batch has become too long.
+    pub fn append(&mut self, record: &RecordOf<&[u8]>, value: &[u8]) -> Result<(), RecordError> {
+        debug_assert!(self.written() > 0, "the batch has no header yet");
+        record.write_with(Some(&value), self.out);
+        self.count_written()
+    }
+
+    fn count_written(&mut self) -> Result<(), RecordError> {
         self.count += 1;
         match self.written() - HEADER_BYTES > self.bytes_max {
             true => Err(RecordError::TooLarge(self.bytes_max)),

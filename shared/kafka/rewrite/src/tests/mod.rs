@@ -2,6 +2,7 @@ mod cases;
 mod config_names;
 mod connection;
 mod documentation;
+mod encryption;
 mod error_text;
 mod harness;
 mod name_isolation;

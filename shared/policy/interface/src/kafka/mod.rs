@@ -24,7 +24,8 @@ pub use policy::{BindError, KafkaPolicy, KafkaStep};
 pub use producing::{KafkaBatch, KafkaProducing};
 pub use rate::{KafkaMeasure, KafkaRate};
 pub use records::{
-    KafkaHeader, KafkaRecord, KafkaRecords, KafkaUnreadable, KafkaUnreadableCause, KafkaVerdict,
+    KafkaCipher, KafkaHeader, KafkaRecord, KafkaRecords, KafkaUnreadable, KafkaUnreadableCause,
+    KafkaVerdict,
 };
 pub use topics::{
     KafkaTopicAction, KafkaTopicChange, KafkaTopicRules, KafkaTopicSetting, KafkaTopicValue,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::producing::{KafkaBatch, KafkaProducing};
-use super::records::{KafkaRecord, KafkaRecords, KafkaVerdict};
+use super::records::{KafkaCipher, KafkaRecord, KafkaRecords, KafkaVerdict};
 use crate::{future::BoxFuture, services::Services};
 
 #[derive(Debug)]
@@ -39,6 +39,10 @@ impl KafkaRecords for Named<dyn KafkaRecords> {
 
     fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict {
         self.step.apply(record)
+    }
+
+    fn cipher<'r>(&self, record: &'r KafkaRecord) -> Option<&'r dyn KafkaCipher> {
+        self.step.cipher(record)
     }
 
     fn prepare<'a>(&'a self, services: &'a Services) -> BoxFuture<'a, ()> {

@@ -1,6 +1,6 @@
 //! Single records.
 
-use std::{any::Any, fmt, rc::Rc, sync::Arc};
+use std::{any::Any, fmt, ops::Range, rc::Rc, sync::Arc};
 
 use bytes::Bytes;
 
@@ -136,6 +136,13 @@ pub enum KafkaVerdict {
     Undecided,
 }
 
+/// Encrypts or decrypts values with one data key.
+pub trait KafkaCipher {
+    /// Converts a value, and returns where the result is in `buffer`, which it overwrites. With `None`, the record is for
+    /// [`KafkaRecords::apply`], which finds another key or reports the error.
+    fn convert(&self, value: &[u8], buffer: &mut Vec<u8>) -> Option<Range<usize>>;
+}
+
 /// Sees every record of a connection in one direction.
 pub trait KafkaRecords: fmt::Debug + Send + Sync {
     /// Returns the name of its step, for logs. Binding a chain sets it.
@@ -150,6 +157,12 @@ pub trait KafkaRecords: fmt::Debug + Send + Sync {
 
     /// Inspects a record. It may modify the key, value and headers if it returns `Change`.
     fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict;
+
+    /// Returns the cipher with which the step has just changed `record`, if it treats all records of a batch alike.
+    /// A caller with no other step may use it for the batch's next records in place of [`Self::apply`].
+    fn cipher<'r>(&self, _record: &'r KafkaRecord) -> Option<&'r dyn KafkaCipher> {
+        None
+    }
 
     /// Fetches missing data, such as a schema. The connection waits for it.
     fn prepare<'a>(&'a self, _services: &'a Services) -> BoxFuture<'a, ()> {

@@ -6,10 +6,12 @@
 //! plaintext  zigzag length | value | no headers
 //! ```
 
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::{
+    ops::Range,
+    sync::atomic::{AtomicU64, Ordering::Relaxed},
+};
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
-use bytes::{Buf as _, Bytes};
 use prost::encoding::{decode_varint, encode_varint, encoded_len_varint};
 use tidegate_policy::{KeyBytes, KeyError};
 
@@ -88,8 +90,13 @@ impl DataKey {
         value.starts_with(&self.prefix)
     }
 
-    /// Fails as in an outage if the key has already encrypted `uses_max` values.
-    pub(super) fn encrypt(&self, value: &[u8], uses_max: u64) -> Result<Bytes, EncryptionError> {
+    /// Overwrites `out` with the encrypted value. Fails as in an outage if the key has already encrypted `uses_max` values.
+    pub(super) fn encrypt(
+        &self,
+        value: &[u8],
+        uses_max: u64,
+        out: &mut Vec<u8>,
+    ) -> Result<(), EncryptionError> {
         let number = self.encrypted.fetch_add(1, Relaxed);
         if number >= uses_max {
             return Err(KeyError::Unavailable("its data key is used up".to_owned()).into());
@@ -97,12 +104,12 @@ impl DataKey {
         let mut nonce = [0; NONCE_LEN];
         nonce[4..].copy_from_slice(&number.to_be_bytes());
         let (start, length) = (self.prefix.len() + NONCE_LEN, value.len() as u64 * 2);
+        out.clear();
         // With the exact capacity, `Bytes` needs no allocation of its own.
-        let mut out =
-            Vec::with_capacity(start + encoded_len_varint(length) + value.len() + 1 + TAG_BYTES);
+        out.reserve_exact(start + encoded_len_varint(length) + value.len() + 1 + TAG_BYTES);
         out.extend_from_slice(&self.prefix);
         out.extend_from_slice(&nonce);
-        encode_varint(length, &mut out);
+        encode_varint(length, out);
         out.extend_from_slice(value);
         out.push(NO_HEADERS);
         let nonce = Nonce::assume_unique_for_key(nonce);
@@ -111,29 +118,25 @@ impl DataKey {
             .seal_in_place_separate_tag(nonce, Aad::empty(), &mut out[start..])
             .map_err(|_unspecified| EncryptionError::Malformed)?;
         out.extend_from_slice(tag.as_ref());
-        Ok(out.into())
+        Ok(())
     }
 
-    /// Decrypts a value that has its prefix.
-    pub(super) fn decrypt(&self, value: &[u8]) -> Option<Bytes> {
+    /// Decrypts a value that has its prefix. Overwrites `out`, and returns where the value is in it.
+    pub(super) fn decrypt(&self, value: &[u8], out: &mut Vec<u8>) -> Option<Range<usize>> {
         let (nonce, sealed) = value
             .get(self.prefix.len()..)?
             .split_first_chunk::<NONCE_LEN>()?;
         let (ciphertext, tag) = sealed.split_last_chunk::<TAG_BYTES>()?;
         let nonce = Nonce::assume_unique_for_key(*nonce);
-        let mut out = vec![0_u8; ciphertext.len()];
+        out.resize(ciphertext.len(), 0);
         self.cipher
-            .open_separate_gather(nonce, Aad::empty(), ciphertext, tag, &mut out)
+            .open_separate_gather(nonce, Aad::empty(), ciphertext, tag, out)
             .ok()?;
         let mut value = out.strip_suffix(&[NO_HEADERS])?;
         let end = value.len();
         if decode_varint(&mut value).ok()? != value.len() as u64 * 2 {
             return None;
         }
-        let start = end - value.len();
-        out.truncate(end);
-        let mut out = Bytes::from(out);
-        out.advance(start);
-        Some(out)
+        Some(end - value.len()..end)
     }
 }

@@ -1,8 +1,8 @@
 //! The keys of one step. Data keys are cached with an API's access to their wrapping key, so none passes between APIs.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{collections::HashMap, ops::Range, sync::Arc};
 
-use bytes::Bytes;
+use bytes::{Buf as _, Bytes};
 use futures::FutureExt as _;
 use parking_lot::Mutex;
 use tidegate_policy::{
@@ -65,9 +65,26 @@ impl Keyring {
     }
 
     pub(super) fn convert(&self, key: &DataKey, value: &[u8]) -> Result<Bytes, EncryptionError> {
+        let mut buffer = Vec::new();
+        let range = self.convert_into(key, value, &mut buffer)?;
+        buffer.truncate(range.end);
+        let mut converted = Bytes::from(buffer);
+        converted.advance(range.start);
+        Ok(converted)
+    }
+
+    /// Overwrites `buffer`, and returns where the converted value is in it.
+    pub(super) fn convert_into(
+        &self,
+        key: &DataKey,
+        value: &[u8],
+        buffer: &mut Vec<u8>,
+    ) -> Result<Range<usize>, EncryptionError> {
         match self.encrypts {
-            true => key.encrypt(value, self.lifetime.records),
-            false => key.decrypt(value).ok_or(EncryptionError::Malformed),
+            true => key
+                .encrypt(value, self.lifetime.records, buffer)
+                .map(|()| 0..buffer.len()),
+            false => key.decrypt(value, buffer).ok_or(EncryptionError::Malformed),
         }
     }
 

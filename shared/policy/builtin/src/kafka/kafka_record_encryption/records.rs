@@ -1,15 +1,15 @@
 //! The step in a native Kafka API.
 
-use std::{mem, rc::Rc, sync::Arc};
+use std::{mem, ops::Range, rc::Rc, sync::Arc};
 
 use bytes::Bytes;
 use futures::future::join_all;
 use parking_lot::Mutex;
 use tidegate_model::RECORD_ENCRYPTION;
 use tidegate_policy::{
-    BindError, BoxFuture, ENCRYPTION_HEADER, ENCRYPTION_VERSION, KafkaConnection, KafkaHeader,
-    KafkaPolicy, KafkaRecord, KafkaRecords, KafkaStep, KafkaUnreadableCause, KafkaVerdict,
-    KeyError, Services,
+    BindError, BoxFuture, ENCRYPTION_HEADER, ENCRYPTION_VERSION, KafkaCipher, KafkaConnection,
+    KafkaHeader, KafkaPolicy, KafkaRecord, KafkaRecords, KafkaStep, KafkaUnreadableCause,
+    KafkaVerdict, KeyError, Services,
 };
 
 use super::{
@@ -58,6 +58,21 @@ struct BatchKey {
     lookups: usize,
 }
 
+impl BatchKey {
+    fn of(record: &KafkaRecord) -> Option<&Self> {
+        record.batch_key.as_deref()?.downcast_ref()
+    }
+}
+
+impl KafkaCipher for BatchKey {
+    fn convert(&self, value: &[u8], buffer: &mut Vec<u8>) -> Option<Range<usize>> {
+        if !self.keyring.can_reuse(&self.key, value) {
+            return None;
+        }
+        self.keyring.convert_into(&self.key, value, buffer).ok()
+    }
+}
+
 impl Bound {
     fn convert(&self, record: &mut KafkaRecord) -> Result<KafkaVerdict, Miss> {
         let keyring = &self.step.keyring;
@@ -77,10 +92,7 @@ impl Bound {
         {
             return Ok(KafkaVerdict::Keep);
         }
-        let known = record
-            .batch_key
-            .as_deref()
-            .and_then(|known| known.downcast_ref::<BatchKey>());
+        let known = BatchKey::of(record);
         let lookups = known.map_or(0, |known| known.lookups);
         let known = known.filter(|known| {
             Arc::ptr_eq(&known.keyring, keyring) && keyring.can_reuse(&known.key, value)
@@ -149,6 +161,10 @@ impl KafkaRecords for Bound {
         };
         record.mark_unreadable(RECORD_ENCRYPTION, KafkaUnreadableCause::Encryption, detail);
         verdict
+    }
+
+    fn cipher<'r>(&self, record: &'r KafkaRecord) -> Option<&'r dyn KafkaCipher> {
+        BatchKey::of(record).map(|key| key as &dyn KafkaCipher)
     }
 
     fn prepare<'a>(&'a self, _services: &'a Services) -> BoxFuture<'a, ()> {

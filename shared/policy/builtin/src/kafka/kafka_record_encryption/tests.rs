@@ -262,6 +262,27 @@ fn the_first_step_that_covers_either_name_of_a_topic_encrypts() {
 }
 
 #[test]
+fn the_cipher_of_a_batch_reuses_its_buffer_and_declines_altered_values() {
+    let [publish, subscribe] =
+        [PUBLISH, SUBSCRIBE].map(|phase| Vault::new().step(phase, &example(NAME)));
+    let produced = pass(&publish, &hello()).unwrap();
+    let fetched = pass(&subscribe, &produced).unwrap();
+    let encrypt = publish.cipher(&produced).unwrap();
+    let decrypt = subscribe.cipher(&fetched).unwrap();
+    let (mut sealed, mut opened) = (Vec::new(), Vec::new());
+    for value in ["a long value", "", "short"].map(str::as_bytes) {
+        assert_eq!(encrypt.convert(value, &mut sealed), Some(0..sealed.len()));
+        let range = decrypt.convert(&sealed, &mut opened).unwrap();
+        assert_eq!(&opened[range], value);
+        for at in 0..sealed.len() {
+            let mut altered = sealed.clone();
+            altered[at] ^= 1;
+            assert_eq!(decrypt.convert(&altered, &mut opened), None);
+        }
+    }
+}
+
+#[test]
 fn a_batch_with_a_data_key_for_each_record_is_decrypted_in_parts() {
     let step = Vault::new().step(SUBSCRIBE, &example(NAME));
     let mut batch = Vec::new();
@@ -269,8 +290,10 @@ fn a_batch_with_a_data_key_for_each_record_is_decrypted_in_parts() {
         for number in 0..=u8::MAX {
             let prefix = Prefix::encode("orders", &format!("vault:v1:{number:0width$}"));
             let key = DataKey::new(&KeyBytes::new([number; 32]), prefix).unwrap();
+            let mut value = Vec::new();
+            key.encrypt(b"a", 1, &mut value).unwrap();
             let record = KafkaRecord {
-                value: key.encrypt(b"a", 1).unwrap().into(),
+                value: Bytes::from(value).into(),
                 ..stored()
             };
             pass(&step, &record).unwrap();
@@ -323,7 +346,10 @@ fn a_data_key_never_exceeds_its_count_even_if_its_successor_is_late() {
         });
         assert_eq!(calls, u8::from(uses >= 2));
         assert_eq!(matches!(found, Err(Miss::Pending(_))), uses >= 4);
-        assert_eq!(key.encrypt(b"", lifetime.records).is_err(), uses >= 4);
+        assert_eq!(
+            key.encrypt(b"", lifetime.records, &mut Vec::new()).is_err(),
+            uses >= 4
+        );
     }
 }
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_policy::{
-    BindError, BoxFuture, KafkaBatch, KafkaConnection, KafkaPolicy, KafkaProducing, KafkaRecord,
-    KafkaRecords, KafkaStep, KafkaVerdict, Services,
+    BindError, BoxFuture, KafkaBatch, KafkaCipher, KafkaConnection, KafkaPolicy, KafkaProducing,
+    KafkaRecord, KafkaRecords, KafkaStep, KafkaVerdict, Services,
 };
 
 use super::{Decision, RecordCondition};
@@ -128,6 +128,13 @@ impl KafkaRecords for Bound<Vec<Arc<dyn KafkaRecords>>> {
                     unreadable.policy, unreadable.detail
                 ))
             }
+        }
+    }
+
+    fn cipher<'r>(&self, record: &'r KafkaRecord) -> Option<&'r dyn KafkaCipher> {
+        match (&self.condition, self.step.as_slice()) {
+            (None, [step]) => step.cipher(record),
+            _ => None,
         }
     }
 
