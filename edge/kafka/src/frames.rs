@@ -18,6 +18,8 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
+use crate::streams::Source;
+
 /// Size of the length prefix.
 pub(crate) const LENGTH_BYTES: usize = 4;
 /// Read size of a new or quiet connection.
@@ -254,6 +256,21 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     }
 }
 
+impl FrameReader<Source> {
+    /// As [`Self::read`], but allocates no buffer only to find that nothing has arrived.
+    pub(crate) async fn read_when_ready(&mut self) -> Result<bool, FrameError> {
+        poll_fn(|context| {
+            if self.buffer.is_empty() && self.reader.would_wait(context) {
+                self.buffer = BytesMut::new();
+                return Poll::Pending;
+            }
+            Poll::Ready(())
+        })
+        .await;
+        self.read().await
+    }
+}
+
 /// Returns the timeout for a frame of which `bytes` have been transferred. It is at least `base`
 /// and grows with progress, but is capped because clients give up after two minutes at most.
 pub(crate) fn frame_timeout(base: Duration, bytes: usize) -> Duration {
@@ -272,7 +289,11 @@ impl Outbox {
     pub(crate) fn push(&mut self, frame: Frame) {
         let pieces = frame.into_pieces();
         self.bytes += pieces.iter().map(Bytes::len).sum::<usize>();
-        self.pieces.extend(pieces);
+        match self.pieces.capacity() {
+            // Takes over the frame's allocation.
+            0 => self.pieces = pieces.into(),
+            _ => self.pieces.extend(pieces),
+        }
     }
 
     /// Sends everything; `timeout` is the base timeout, see [`frame_timeout`].
@@ -284,17 +305,31 @@ impl Outbox {
         to: &mut (impl AsyncWrite + Unpin),
         timeout: Duration,
     ) -> io::Result<()> {
-        let (started, bytes) = (Instant::now(), self.bytes);
+        let (mut started, bytes) = (None, self.bytes);
+        let mut deadline =
+            |sent: usize| *started.get_or_insert_with(Instant::now) + frame_timeout(timeout, sent);
         while self.has_remaining() {
-            let deadline = started + frame_timeout(timeout, bytes - self.bytes);
-            let sent = timeout_at(deadline, to.write_buf(self)).await??;
-            if sent == 0 {
+            let sent = bytes - self.bytes;
+            if with_deadline(|| deadline(sent), to.write_buf(self)).await? == 0 {
                 return Err(io::ErrorKind::WriteZero.into());
             }
         }
         // TLS buffers a partial record until it is flushed.
-        timeout_at(started + frame_timeout(timeout, bytes), to.flush()).await?
+        with_deadline(|| deadline(bytes), to.flush()).await
     }
+}
+
+/// Awaits a write. Most finish at once, and need neither the clock nor a timer.
+async fn with_deadline<T>(
+    deadline: impl FnOnce() -> Instant,
+    write: impl Future<Output = io::Result<T>>,
+) -> io::Result<T> {
+    let mut write = pin!(write);
+    if let Poll::Ready(result) = poll_fn(|context| Poll::Ready(write.as_mut().poll(context))).await
+    {
+        return result;
+    }
+    timeout_at(deadline(), write).await?
 }
 
 impl Buf for Outbox {

@@ -46,6 +46,16 @@ pub(crate) fn split(io: Io) -> (Source, Sink) {
     }
 }
 
+impl Source {
+    /// Returns true if a read would certainly wait. The task is then woken as by that read.
+    pub(crate) fn would_wait(&self, cx: &mut Context<'_>) -> bool {
+        match self {
+            Self::Clear(source) => source.as_ref().poll_read_ready(cx).is_pending(),
+            Self::Tls(_) => false,
+        }
+    }
+}
+
 impl AsyncRead for Source {
     fn poll_read(
         self: Pin<&mut Self>,

@@ -32,8 +32,8 @@ struct Table {
 /// The debt of one quota key.
 #[derive(Debug)]
 pub(crate) struct Throttle {
-    /// When the debt is paid.
-    until: Mutex<Instant>,
+    /// When the debt is paid. `None` without debt, so that the usual charge reads no clock.
+    until: Mutex<Option<Instant>>,
     /// Lets waiting connections charge one by one, in order of arrival.
     queue: Semaphore,
 }
@@ -53,7 +53,7 @@ impl Throttles {
         }
         let throttle = table.throttles.entry(Arc::clone(key)).or_insert_with(|| {
             Arc::new(Throttle {
-                until: Mutex::new(Instant::now()),
+                until: Mutex::default(),
                 queue: Semaphore::new(1),
             })
         });
@@ -64,7 +64,13 @@ impl Throttles {
 impl Throttle {
     /// Whether a charge would have to wait.
     pub(crate) fn is_active(&self) -> bool {
-        self.queue.available_permits() == 0 || Instant::now() < *self.until.lock()
+        self.queue.available_permits() == 0 || self.debt_end().is_some()
+    }
+
+    fn debt_end(&self) -> Option<Instant> {
+        let mut until = self.until.lock();
+        until.take_if(|until| *until <= Instant::now());
+        *until
     }
 
     /// Waits until earlier debt is paid, then runs `charge` and keeps the pause that it returns as the new debt.
@@ -85,7 +91,7 @@ impl Throttle {
         let pause = charge.await.min(PAUSE_MAX);
         if !pause.is_zero() {
             let mut until = self.until.lock();
-            *until = (*until).max(Instant::now() + pause);
+            *until = (*until).max(Some(Instant::now() + pause));
         }
         Ok(pause)
     }
@@ -93,13 +99,10 @@ impl Throttle {
     async fn wait(&self) -> Option<SemaphorePermit<'_>> {
         // The semaphore is never closed.
         let permit = self.queue.acquire().await.ok();
-        loop {
-            let until = *self.until.lock();
-            if until <= Instant::now() {
-                return permit;
-            }
+        while let Some(until) = self.debt_end() {
             sleep_until(until).await;
         }
+        permit
     }
 }
 

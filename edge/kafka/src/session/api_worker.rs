@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use tidegate_edge_core::shares::wait_for_memory;
-use tidegate_policy::budget::{Permit, UNCOUNTED_BYTES_MAX};
+use tidegate_policy::budget::{Permit, Resource, UNCOUNTED_BYTES_MAX};
 use tokio::{sync::Mutex, task::yield_now, time::timeout};
 
 use crate::{authentication::Worker, close_reason::CloseReason};
@@ -43,10 +43,18 @@ impl ApiWorker {
         bytes: usize,
     ) -> Result<(), CloseReason> {
         if memory.is_none() && bytes > UNCOUNTED_BYTES_MAX {
+            let services = &self.worker.services;
+            // A larger frame counts as less, which `wait_for_memory` decides.
+            if bytes <= services.budgets.total(Resource::Memory) / 2
+                && let Some(permit) = services.shares.try_acquire(Resource::Memory, bytes)
+            {
+                *memory = Some(permit);
+                return Ok(());
+            }
             // Boxed, because idle connections hold this future.
             let reserved = Box::pin(timeout(
                 self.memory_timeout,
-                wait_for_memory(&self.worker.services, bytes),
+                wait_for_memory(services, bytes),
             ))
             .await;
             *memory = Some(reserved.map_err(|_elapsed| CloseReason::Overloaded)?);

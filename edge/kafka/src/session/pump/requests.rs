@@ -90,20 +90,24 @@ impl RequestLoop<'_, '_> {
             pump.api
                 .reserve(&mut reservation, self.requests.declared_len())
                 .await?;
-            let started = Instant::now();
-            let timeout = frame_timeout(pump.server.limits.frame_timeout, buffered);
+            // Between frames there is no deadline.
+            let started = (buffered > 0).then(Instant::now);
+            let slow_frame = move || async move {
+                let timeout = frame_timeout(pump.server.limits.frame_timeout, buffered);
+                tokio::time::sleep(timeout.saturating_sub(waited)).await;
+            };
             tokio::select! {
-                read = self.requests.read() => {
+                read = self.requests.read_when_ready() => {
                     if !read.map_err(|error| CloseReason::from(&error))? {
                         return Ok(());
                     }
                 }
                 () = pump.request_ready.notified() => {}
-                () = tokio::time::sleep_until(started + timeout.saturating_sub(waited)), if buffered > 0 => {
+                () = slow_frame(), if started.is_some() => {
                     return Err(CloseReason::SlowFrame);
                 }
             }
-            if buffered > 0 {
+            if let Some(started) = started {
                 waited += started.elapsed();
             }
         }

@@ -39,7 +39,7 @@ impl Pump<'_> {
                 return Ok(());
             }
             tokio::select! {
-                read = from_broker.read() => {
+                read = from_broker.read_when_ready() => {
                     if !read.unwrap_or(false) {
                         let is_refused = self.is_reauthenticating.get() && self.in_flight.borrow().is_empty();
                         if !is_refused {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use tidegate_kafka_codec::{
-    ApiKey, ReadError, Value, correlation, response, response_body, typed::ResponseError,
+    ApiKey, ReadError, Value, correlation, peek_errors, response, response_body,
+    typed::ResponseError,
 };
 
 use super::{
@@ -48,6 +49,14 @@ impl BatchHistory {
         version: i16,
         frame: &mut Bytes,
     ) -> Result<Option<String>, ReadError> {
+        let mut has_failed = batches.0.values().any(|batch| batch.was_too_large);
+        peek_errors(frame, ApiKey::PRODUCE, version, &mut |_code| {
+            has_failed = true
+        })?;
+        // The usual response confirms what is known, and is not worth decoding.
+        if !has_failed && self.expects_to_fit(batches) {
+            return Ok(None);
+        }
         let mut body = response_body(frame, ApiKey::PRODUCE, version)?;
         let mut warning = None;
         for (key, result) in results(&mut body) {
