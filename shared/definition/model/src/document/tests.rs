@@ -226,7 +226,7 @@ fn aliases_and_several_documents_are_read() {
 #[test]
 fn merge_keys_add_the_fields_that_an_object_lacks() {
     let text = "a: &a {x: 1, y: 1}\nb: &b {y: 2, z: 2}\nc: {x: 3, <<: [*a, *b]}\nd: {'<<': *a}\n";
-    let value = parse_value("x", text.as_bytes()).unwrap();
+    let value = super::parse_value("x", text.as_bytes()).unwrap();
     assert_eq!(value["c"], json!({"x": 3, "y": 1, "z": 2}));
     assert_eq!(value["d"], json!({"<<": {"x": 1, "y": 1}}));
 }
