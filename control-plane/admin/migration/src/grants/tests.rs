@@ -212,7 +212,7 @@ fn a_mapped_membership_follows_gravitee_until_the_first_login() {
 #[test]
 fn one_call_changes_more_memberships_than_one_transaction() {
     let (mut fixture, mut many) = (Fixture::default(), kim(Vec::new()));
-    for index in 0..=CHANGES_MAX {
+    for index in 0..=reconcile::CHANGES_MAX {
         let id = format!("team{index}");
         fixture.put(&Groups, &item(&id, Body::Group(GroupBody::default())));
         many.grants.push(in_group(&id));
