@@ -103,6 +103,7 @@ export type KindName =
   | "inbox-events"
   | "media-content"
   | "media-lock"
+  | "migration-record"
   | "notification"
   | "page-outline"
   | "page-revision"
