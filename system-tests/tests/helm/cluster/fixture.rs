@@ -145,8 +145,12 @@ impl Operator<'_> {
     }
 
     pub(super) fn await_jobs(&self) -> anyhow::Result<()> {
-        self.sh("kubectl wait jobs --all --for condition=Complete --timeout 5m")
-            .map(drop)
+        let wait = || self.sh("kubectl wait jobs --all --for condition=Complete --timeout 5m");
+        match wait() {
+            // The CronJob deletes an older job as soon as a newer one completes.
+            Err(error) if format!("{error:#}").contains("(NotFound)") => wait().map(drop),
+            result => result.map(drop),
+        }
     }
 
     /// Returns the HTTP address of the load balancer of edges in a namespace.
