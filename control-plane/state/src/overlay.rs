@@ -7,13 +7,17 @@ use std::{
 
 use bytes::Bytes;
 
-use crate::{ReadError, StateReader, Table, Write, index_cache::cache::StateVersion};
+use crate::{
+    ReadError, StateReader, Table, Write,
+    index_cache::cache::{StateVersion, WriteLog},
+};
 
 /// A reader and the writes that are not committed to it yet.
 #[derive(Clone, Debug)]
 pub struct Overlay<R> {
     base: R,
     pending: BTreeMap<Table, BTreeMap<Bytes, Option<Bytes>>>,
+    log: WriteLog,
 }
 
 impl<R: StateReader> Overlay<R> {
@@ -22,12 +26,14 @@ impl<R: StateReader> Overlay<R> {
         Overlay {
             base,
             pending: BTreeMap::new(),
+            log: WriteLog::default(),
         }
     }
 
     /// Adds the writes of one applied transaction; later reads see them.
     pub fn absorb(&mut self, writes: impl IntoIterator<Item = Write>) {
         for write in writes {
+            self.log.keys.push((write.table, write.key.clone()));
             self.pending
                 .entry(write.table)
                 .or_default()
@@ -46,6 +52,7 @@ impl<R: StateReader> Overlay<R> {
         writes
     }
 
+    /// Adds a write of the state machine. It is not logged, because that reads no derived index.
     pub(crate) fn put(&mut self, table: Table, key: Bytes, value: Option<Bytes>) {
         self.pending.entry(table).or_default().insert(key, value);
     }
@@ -54,11 +61,7 @@ impl<R: StateReader> Overlay<R> {
 impl<R: StateReader> StateReader for Overlay<R> {
     fn version(&self) -> Result<Option<StateVersion<'_>>, ReadError> {
         Ok(self.base.version()?.map(|mut version| {
-            for (table, entries) in &self.pending {
-                version
-                    .pending
-                    .extend(entries.keys().map(|key| (*table, key)));
-            }
+            version.pending.push(&self.log);
             version
         }))
     }

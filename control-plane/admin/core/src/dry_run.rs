@@ -1,7 +1,7 @@
 //! Dry runs. The state machine is a pure function of state and transaction, so it can be run
 //! without writing anything.
 
-use tidegate_state::{Op, Overlay, Reply, StateReader, Txn, Write, op::DeleteAsset};
+use tidegate_state::{Op, Overlay, Reply, StateReader, Txn, Write, op::DeleteAsset, query};
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{AdminError, PreparedWrite};
@@ -40,17 +40,22 @@ pub fn merge(
     more: PreparedWrite,
 ) -> Result<(), AdminError> {
     let written = writes(after, &more)?;
-    after.absorb(written);
     // A resource written by this request has no revision yet; its earlier precondition covers it.
     let stored = more.preconditions.into_iter();
     let stored = stored.filter(|one| one.revision != DRY_RUN_INDEX);
     write.preconditions.extend(stored);
     for op in more.ops {
         // Each new subscription writes its application unchanged: once is enough, because certificates are long.
-        if !matches!(op, Op::PutApplication(_)) || !write.ops.contains(&op) {
-            write.ops.push(op);
+        if let Op::PutApplication(put) = &op
+            && let Some(known) = query::application(after, &put.environment, &put.record.id)?
+            && known.revision == DRY_RUN_INDEX
+            && known.value == put.record
+        {
+            continue;
         }
+        write.ops.push(op);
     }
+    after.absorb(written);
     Ok(())
 }
 

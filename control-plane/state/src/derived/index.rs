@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::source::{Source, ids_in};
 use crate::{
     ReadError, StateReader,
-    index_cache::cache::{Cached, lock},
+    index_cache::cache::{Cached, LogPosition, WriteLog, lock},
 };
 
 /// Records that a scan holds at once; each may have 4 MiB.
@@ -56,19 +56,20 @@ pub trait DerivedIndex: Clone + Default + Send + Sync + 'static {
             return Self::build(state, scope).map(Arc::new);
         };
         let (sources, revision) = (Self::sources(scope), version.revision);
-        let pending = ids_in(&sources, version.pending);
         let slot = version.cache.slot(TypeId::of::<Self>(), scope.borrow());
         let mut slot = lock(&slot);
+        let mut pending = Vec::new();
         // It is taken out, so that a failure leaves nothing half changed.
         let known = slot.take().and_then(|cached| {
             let journal = lock(&version.cache.journal);
-            let mut changed = ids_in(&sources, journal.between(cached.revision, revision)?);
-            changed.extend(cached.pending);
+            let changed = ids_in(&sources, journal.between(cached.revision, revision)?);
+            pending = cached.pending;
             Some((cached.index.downcast::<Self>().ok()?, changed))
         });
+        let uncommitted = advance(&mut pending, &version.pending, &sources);
         let index = match known {
             Some((mut index, changed)) => {
-                for id in changed.union(&pending) {
+                for id in changed.union(&uncommitted) {
                     Arc::make_mut(&mut index).refresh(state, scope, id)?;
                 }
                 index
@@ -82,6 +83,33 @@ pub trait DerivedIndex: Clone + Default + Send + Sync + 'static {
         });
         Ok(index)
     }
+}
+
+/// Moves `positions` to the ends of `logs`. Returns the IDs whose uncommitted writes differ between the two.
+fn advance(
+    positions: &mut Vec<LogPosition>,
+    logs: &[&WriteLog],
+    sources: &[Source],
+) -> BTreeSet<String> {
+    let pairs = positions.iter().zip(logs);
+    let shared = pairs
+        .take_while(|(position, log)| Arc::ptr_eq(&position.identity, &log.identity))
+        .count();
+    let mut changed =
+        BTreeSet::from_iter(positions.drain(shared..).flat_map(|position| position.ids));
+    positions.extend(logs.iter().skip(shared).map(|log| LogPosition {
+        identity: Arc::clone(&log.identity),
+        length: 0,
+        ids: BTreeSet::new(),
+    }));
+    for (position, log) in positions.iter_mut().zip(logs) {
+        let unread = log.keys.iter().skip(position.length);
+        let ids = ids_in(sources, unread.map(|(table, key)| (*table, key)));
+        position.length = log.keys.len();
+        position.ids.extend(ids.iter().cloned());
+        changed.extend(ids);
+    }
+    changed
 }
 
 fn all_ids(state: &dyn StateReader, sources: &[Source]) -> Result<BTreeSet<String>, ReadError> {

@@ -12,4 +12,4 @@ mod source;
 mod tests;
 
 pub use self::{index::DerivedIndex, inverted::InvertedIndex, source::Source};
-pub use crate::index_cache::cache::{IndexCache, StateVersion};
+pub use crate::index_cache::cache::{IndexCache, StateVersion, WriteLog};

@@ -118,6 +118,14 @@ proptest! {
                     let mut overlay = Overlay::new(earlier.get(&history));
                     overlay.absorb(writes);
                     assert_exact(&overlay);
+                    let mut copy = overlay.clone();
+                    copy.absorb([write("a", id + 1, value)]);
+                    overlay.absorb([write("a", id, Some(9))]);
+                    let mut nested = Overlay::new(&overlay);
+                    nested.absorb([write("a", 0, None)]);
+                    assert_exact(&nested);
+                    assert_exact(&overlay);
+                    assert_exact(&copy);
                 }
             }
         }
@@ -138,4 +146,31 @@ fn reads_only_what_has_changed_until_the_journal_overflows() {
     assert_eq!(reads(&state), 2);
     let state = state.commit(vec![write("a", 7, None)]);
     assert_eq!(reads(&state.commit(many("b", KEYS_MAX))), 99);
+}
+
+#[derive(Clone, Default)]
+struct Refreshes(usize);
+
+impl DerivedIndex for Refreshes {
+    type Scope = str;
+    type Error = ReadError;
+
+    fn sources(scope: &str) -> Vec<Source> {
+        ByValue::sources(scope)
+    }
+
+    fn refresh(&mut self, _: &dyn StateReader, _: &str, _: &str) -> Result<(), ReadError> {
+        self.0 += 1;
+        Ok(())
+    }
+}
+
+#[test]
+fn each_write_of_an_overlay_is_read_once() {
+    let cache = IndexCache::default();
+    let mut overlay = Overlay::new(Snapshot::empty(&cache));
+    for id in 1..=100 {
+        overlay.absorb([write("a", id, (id <= 50).then_some(0))]);
+        assert_eq!(Refreshes::of(&overlay, "a").unwrap().0, id);
+    }
 }

@@ -21,8 +21,35 @@ pub struct StateVersion<'a> {
     pub cache: &'a IndexCache,
     /// The last applied log index.
     pub revision: u64,
-    /// The keys of the uncommitted writes on top of that revision.
-    pub pending: Vec<(Table, &'a Bytes)>,
+    /// The uncommitted writes of each overlay on top of that revision, lowest first.
+    pub pending: Vec<&'a WriteLog>,
+}
+
+/// The keys that one overlay has written, in order. It only grows.
+#[derive(Debug, Default)]
+pub struct WriteLog {
+    /// Its address identifies the log.
+    pub(crate) identity: Arc<()>,
+    pub(crate) keys: Vec<(Table, Bytes)>,
+}
+
+/// A copy is another log, because it continues differently.
+impl Clone for WriteLog {
+    fn clone(&self) -> Self {
+        Self {
+            identity: Arc::default(),
+            keys: self.keys.clone(),
+        }
+    }
+}
+
+/// The part of a [`WriteLog`] that an index has read.
+#[derive(Debug)]
+pub(crate) struct LogPosition {
+    pub(crate) identity: Arc<()>,
+    pub(crate) length: usize,
+    /// The entries that this part affects.
+    pub(crate) ids: BTreeSet<String>,
 }
 
 /// The derived indexes of one state database.
@@ -47,8 +74,8 @@ struct Scopes {
 pub(crate) struct Cached {
     pub(crate) index: Arc<dyn Any + Send + Sync>,
     pub(crate) revision: u64,
-    /// The entries that were read from uncommitted writes.
-    pub(crate) pending: BTreeSet<String>,
+    /// The uncommitted writes that it has read.
+    pub(crate) pending: Vec<LogPosition>,
 }
 
 impl IndexCache {

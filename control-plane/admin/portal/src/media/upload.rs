@@ -1,6 +1,6 @@
 //! Prepares the write that stores a file, within the limits of its environment.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use serde_json::Value;
@@ -48,12 +48,17 @@ pub fn put(
     if let Some(stored) = MEDIA.get(state, environment, &id)? {
         return Ok(decode(&stored.value)?);
     }
-    let others = with_pending(state, write, environment)?;
-    let is_same = |other: &&Arc<Media>| other.hash == media.hash && other.api == media.api;
-    if let Some(pending) = others.iter().find(is_same) {
-        return Ok(Media::clone(pending));
+    let (mut all, mut own) = Files::of(state, environment)?.usage(api);
+    for pending in pending_files(state, write, environment)? {
+        if pending.id() == id {
+            return Ok(pending);
+        }
+        all.add(pending.size);
+        if pending.api == media.api {
+            own.add(pending.size);
+        }
     }
-    check_room(state, environment, &others, &media)?;
+    check_room(state, environment, all, own, &media)?;
 
     let lock = UPLOAD_LOCK.get(state, environment, LOCK_ID)?;
     let revision = lock.map_or(0, |lock| lock.revision);
@@ -87,9 +92,60 @@ pub(crate) fn bytes_max(
     Ok(media_bytes_max(&settings.unwrap_or_default()))
 }
 
-/// The files of an environment by ID, so that an upload need not read them all.
+/// The number and size of some files.
+#[derive(Clone, Copy, Default)]
+struct Usage {
+    files: usize,
+    bytes: u64,
+}
+
+impl Usage {
+    fn add(&mut self, size: u64) {
+        self.files += 1;
+        self.bytes += size;
+    }
+
+    fn remove(&mut self, size: u64) {
+        self.files -= 1;
+        self.bytes -= size;
+    }
+}
+
+/// The files of an environment with their totals, so that an upload need not visit them all.
 #[derive(Clone, Default)]
-struct Files(BTreeMap<String, Arc<Media>>);
+struct Files {
+    by_id: BTreeMap<String, Media>,
+    all: Usage,
+    by_api: BTreeMap<Option<String>, Usage>,
+}
+
+impl Files {
+    /// Returns that of all files, and that of the files of `api`.
+    fn usage(&self, api: Option<&str>) -> (Usage, Usage) {
+        let own = self.by_api.get(&api.map(str::to_owned));
+        (self.all, own.copied().unwrap_or_default())
+    }
+
+    fn set(&mut self, id: &str, file: Option<Media>) {
+        if let Some(old) = self.by_id.remove(id)
+            && let Some(own) = self.by_api.get_mut(&old.api)
+        {
+            self.all.remove(old.size);
+            own.remove(old.size);
+            if own.files == 0 {
+                self.by_api.remove(&old.api);
+            }
+        }
+        if let Some(new) = file {
+            self.all.add(new.size);
+            self.by_api
+                .entry(new.api.clone())
+                .or_default()
+                .add(new.size);
+            self.by_id.insert(id.to_owned(), new);
+        }
+    }
+}
 
 impl DerivedIndex for Files {
     type Scope = EnvironmentId;
@@ -105,27 +161,25 @@ impl DerivedIndex for Files {
         environment: &EnvironmentId,
         id: &str,
     ) -> Result<(), AdminError> {
-        match MEDIA.get(state, environment, id)? {
-            Some(file) => self.0.insert(id.to_owned(), Arc::new(decode(&file.value)?)),
-            None => self.0.remove(id),
-        };
+        let file = MEDIA.get(state, environment, id)?;
+        self.set(id, file.map(|file| decode(&file.value)).transpose()?);
         Ok(())
     }
 }
 
-/// Returns the files that the environment has after `write`.
-fn with_pending(
+/// Returns the files that `write` adds.
+fn pending_files(
     state: &dyn StateReader,
     write: &PreparedWrite,
     environment: &EnvironmentId,
-) -> Result<Vec<Arc<Media>>, AdminError> {
-    let mut files = Vec::from_iter(Files::of(state, environment)?.0.values().cloned());
+) -> Result<Vec<Media>, AdminError> {
+    let mut files = Vec::new();
     for op in &write.ops {
         if let Op::PutDocument(op) = op
             && op.kind == MEDIA.kind
             && MEDIA.get(state, environment, &op.record.id)?.is_none()
         {
-            files.push(Arc::new(decode(&op.record)?));
+            files.push(decode(&op.record)?);
         }
     }
     Ok(files)
@@ -134,18 +188,18 @@ fn with_pending(
 fn check_room(
     state: &dyn StateReader,
     environment: &EnvironmentId,
-    others: &[Arc<Media>],
+    all: Usage,
+    own: Usage,
     new: &Media,
 ) -> Result<(), AdminError> {
-    let size = new.size;
-    let used: u64 = others.iter().map(|other| other.size).sum();
+    let (size, used) = (new.size, all.bytes);
     let message = match bytes_max(state, environment)? {
         0 => format!("uploads are turned off: the mediaLimit of environment {environment:?} is 0"),
         limit if used + size > limit => format!(
             "no room for {size} bytes: the files of environment {environment:?} take {used} of its mediaLimit of {limit} bytes"
         ),
-        _ if others.len() >= FILES_MAX => format!("an environment has at most {FILES_MAX} files"),
-        limit if !is_within_share(others, new, limit) => format!(
+        _ if all.files >= FILES_MAX => format!("an environment has at most {FILES_MAX} files"),
+        limit if !is_within_share(all, own, new, limit) => format!(
             "no room for {size} bytes: the API has its share of the files of environment {environment:?}; delete some, or raise the mediaLimit"
         ),
         _ => return Ok(()),
@@ -154,14 +208,15 @@ fn check_room(
 }
 
 /// Whether the API of `new` leaves room for other APIs, in bytes and in files. The environment's own files may fill its limits.
-fn is_within_share(others: &[Arc<Media>], new: &Media, bytes_max: u64) -> bool {
-    let own = || others.iter().filter(|other| other.api == new.api);
+fn is_within_share(all: Usage, own: Usage, new: &Media, bytes_max: u64) -> bool {
     let bytes = |size: u64| usize::try_from(size).unwrap_or(usize::MAX);
-    let held = own().map(|file| bytes(file.size)).sum();
-    let used = others.iter().map(|file| bytes(file.size)).sum();
     new.api.is_none()
-        || (may_add(bytes(new.size), held, used, bytes(bytes_max))
-            && may_add(1, own().count(), others.len(), FILES_MAX))
+        || (may_add(
+            bytes(new.size),
+            bytes(own.bytes),
+            bytes(all.bytes),
+            bytes(bytes_max),
+        ) && may_add(1, own.files, all.files, FILES_MAX))
 }
 
 #[cfg(test)]
@@ -178,11 +233,20 @@ mod tests {
             api: api.map(str::to_owned),
         };
         for (share, bytes_max) in [(75, 1_000), (FILES_MAX / 4 * 3, 1 << 30)] {
-            let stored = Vec::from_iter((0..share).map(|_| Arc::new(file(Some("large")))));
-            assert!(is_within_share(&stored[1..], &stored[0], bytes_max));
-            let fits = [Some("large"), Some("other"), None]
-                .map(|api| is_within_share(&stored, &file(api), bytes_max));
-            assert_eq!(fits, [false, true, true]);
+            let fits = |files: &Files| {
+                [Some("large"), Some("other"), None].map(|api| {
+                    let (all, own) = files.usage(api);
+                    is_within_share(all, own, &file(api), bytes_max)
+                })
+            };
+            let mut files = Files::default();
+            // A file that is read again counts once.
+            for id in (0..share).chain([0]) {
+                files.set(&id.to_string(), Some(file(Some("large"))));
+            }
+            assert_eq!(fits(&files), [false, true, true]);
+            files.set("0", None);
+            assert_eq!(fits(&files), [true; 3]);
         }
     }
 }
