@@ -9,7 +9,8 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::CreateSubscriptionRequest;
 
-use crate::timestamp;
+use super::webhook_configuration::number_warnings;
+use crate::{output, timestamp};
 
 /// The largest file, in bytes: about a million subscriptions.
 pub(super) const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -51,7 +52,16 @@ pub(super) fn parse(
     let requests = entries.zip(1_usize..).map(|(entry, number)| {
         request(&entry).map_err(|violation| violation.in_source(format!("{name}: entry {number}")))
     });
-    requests.collect()
+    let requests = requests.collect::<Result<Vec<_>, _>>()?;
+    if requests
+        .iter()
+        .any(|it| !it.consumer_configuration.is_empty())
+    {
+        for warning in number_warnings(name, content, OPTIONS) {
+            output::note(&warning);
+        }
+    }
+    Ok(requests)
 }
 
 fn request(entry: &Value) -> Result<CreateSubscriptionRequest, Violation> {

@@ -4,9 +4,12 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 use tidegate_input::{read_bytes, read_stdin};
-use tidegate_model::parse_value;
+use tidegate_model::{
+    document::{SourceOptions, ambiguous_numbers},
+    parse_value,
+};
 
-use crate::{args::WebhookArgs, failure::Failure};
+use crate::{args::WebhookArgs, failure::Failure, output, render::notices};
 
 const FILE_BYTES_MAX: usize = 1024 * 1024;
 /// Enough to outlast an outage of about a quarter of an hour.
@@ -77,7 +80,37 @@ fn read(file: &Path) -> Result<Value, Failure> {
         read_stdin(FILE_BYTES_MAX)
     } else {
         read_bytes(file, FILE_BYTES_MAX)
-    };
-    parse_value(&file.display().to_string(), &content?)
-        .map_err(|violation| Failure::failed(violation.to_string()))
+    }?;
+    let name = file.display().to_string();
+    for warning in number_warnings(&name, &content, SourceOptions::DEFINITION) {
+        output::note(&warning);
+    }
+    parse_value(&name, &content).map_err(|violation| Failure::failed(violation.to_string()))
+}
+
+/// Returns a warning for each ambiguous number of a file. A node gets only their values.
+pub(super) fn number_warnings(name: &str, content: &[u8], options: SourceOptions) -> Vec<String> {
+    let prefix = format!("warning: {name}: ");
+    let found = ambiguous_numbers(content, options).into_iter();
+    found
+        .map(|notice| notices::text(&prefix, &notices::from_model(notice, 0)))
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_ambiguous_number_gets_a_warning() {
+        let warnings = number_warnings(
+            "hook.yaml",
+            b"channel: 007\nother: 7",
+            SourceOptions::DEFINITION,
+        );
+        assert_eq!(warnings.len(), 1);
+        for part in ["hook.yaml", "channel", "ambiguous-number"] {
+            assert!(warnings[0].contains(part), "{warnings:?}");
+        }
+    }
 }

@@ -2,9 +2,12 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use tidegate_proto::admin::v1::{ApplyRequest, ExportApiResponse, PutPlanRequest, SourceDocument};
+use tidegate_model::document::{SourceOptions, ambiguous_numbers, parse_value};
+use tidegate_proto::admin::v1::{
+    ApplyRequest, ExportApiResponse, Notice, PutPlanRequest, SourceDocument,
+};
 
-use super::AdminError;
+use crate::{AdminError, render};
 
 /// Largest document that a response repeats as text. Clients accept 4 MiB by default, which a second copy must not exceed.
 const TEXT_BYTES_MAX: usize = 1 << 20;
@@ -40,16 +43,20 @@ pub fn merged(mut request: ApplyRequest) -> ApplyRequest {
     request
 }
 
-/// Returns the plan of a request, from whichever field has it.
-pub fn plan(request: &PutPlanRequest) -> Result<Bytes, AdminError> {
-    match (&request.document, request.document_text.as_str()) {
-        (document, "") => Ok(document.clone()),
-        (document, text) if document.is_empty() => Ok(Bytes::copy_from_slice(text.as_bytes())),
-        _ => Err(AdminError::field(
-            "document_text",
-            "nothing if document is set",
-        )),
-    }
+/// Parses the plan of a request, from whichever field has it. Also returns the warnings about its spelling.
+pub fn plan(request: &PutPlanRequest) -> Result<(Value, Vec<Notice>), AdminError> {
+    let content = match (&request.document[..], request.document_text.as_bytes()) {
+        (content, []) | ([], content) => content,
+        _ => {
+            return Err(AdminError::field(
+                "document_text",
+                "nothing if document is set",
+            ));
+        }
+    };
+    let plan = parse_value("plan", content)?;
+    let notices = ambiguous_numbers(content, SourceOptions::DEFINITION);
+    Ok((plan, notices.iter().map(render::notice).collect()))
 }
 
 /// Serialises a document for storage.

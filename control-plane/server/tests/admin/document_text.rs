@@ -40,7 +40,7 @@ async fn accepts_and_returns_text_documents() {
 
     let plan = PutPlanRequest {
         api: "Café".to_owned(),
-        document_text: r#"{"name": "Keys", "security": {"type": "API_KEY"}}"#.to_owned(),
+        document_text: "{name: Keys, order: 010, security: {type: API_KEY}}".to_owned(),
         ..PutPlanRequest::default()
     };
     let both = PutPlanRequest {
@@ -51,5 +51,7 @@ async fn accepts_and_returns_text_documents() {
         apis.put_plan(both).await.unwrap_err().code(),
         Code::InvalidArgument
     );
-    assert_eq!(apis.put_plan(plan).await.unwrap().into_inner().name, "Keys");
+    let stored = apis.put_plan(plan).await.unwrap().into_inner();
+    assert_eq!(stored.name, "Keys");
+    assert_eq!(stored.notices[0].code, "ambiguous-number");
 }

@@ -4,7 +4,6 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use jiff::{Span, SpanRelativeTo};
 use serde_json::Value;
 use tidegate_model::{
     Notice, NoticeCode,
@@ -13,7 +12,7 @@ use tidegate_model::{
         MessageEndpoint, NATIVE_KAFKA, Selector, Service, SslOptions, TCP_PROXY, bootstrap_servers,
         is_http_connector,
     },
-    validate::{find_strings, is_template},
+    validate::{find_strings, has_invalid_duration, is_template},
 };
 use tidegate_pattern::Pattern;
 
@@ -261,14 +260,7 @@ impl Checker<'_> {
     }
 
     fn sampling(&mut self) {
-        let value = self.api.analytics.message_sampling["value"]
-            .as_str()
-            .unwrap_or_default()
-            .trim();
-        let duration = value
-            .parse::<Span>()
-            .and_then(|span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
-        if value.starts_with('P') && duration.is_err() {
+        if has_invalid_duration(&self.api.analytics.message_sampling) {
             self.report("analytics.messageSampling.value", "a duration such as PT1S");
         }
     }

@@ -80,7 +80,7 @@ pub use error_kind::{ErrorKind, ErrorSource};
 pub use id::{DeploymentNumber, Epoch, NameError, Revision, check_name};
 pub use kind::Kind;
 pub use openapi::{OPENAPI_BYTES_MAX, OpenapiImport, import_openapi, openapi, parse_openapi};
-pub use read::{field_path, is_same_label};
+pub use read::{field_path, is_same_label, without_query_values};
 pub use rotated_keys::RotatedKeys;
 pub use schedule::{Schedule, ScheduleError};
 pub use secret::Secret;

@@ -431,7 +431,7 @@ pub(crate) fn display_value(path: &str, value: &Value) -> String {
         }
         Value::Bool(flag) => flag.to_string(),
         Value::Number(number) => number.to_string(),
-        Value::String(text) => format!("{:?}", without_userinfo(text)),
+        Value::String(text) => without_query_values(&format!("{:?}", without_userinfo(text))),
     }
 }
 
@@ -451,6 +451,27 @@ fn without_userinfo(text: &str) -> String {
         Some(at) => format!("{scheme}://[redacted]{}", &rest[at..]),
         None => text.to_owned(),
     }
+}
+
+/// Hides the values in the query of a URL that a message quotes. An invalid URL has no certain end, so the query is taken
+/// to reach the last quotation mark.
+#[must_use]
+pub fn without_query_values(text: &str) -> String {
+    let Some(start) = text
+        .find("://")
+        .and_then(|url| Some(url + text[url..].find('?')?))
+    else {
+        return text.to_owned();
+    };
+    let (before, rest) = text.split_at(start);
+    let (query, after) = rest.split_at(rest.rfind('"').unwrap_or(rest.len()));
+    let parameters = query
+        .split('&')
+        .map(|parameter| match parameter.split_once('=') {
+            Some((name, _)) => format!("{name}=[redacted]"),
+            None => parameter.to_owned(),
+        });
+    format!("{before}{}{after}", Vec::from_iter(parameters).join("&"))
 }
 
 /// Converts a float to an integer if JSON can represent that exactly.
@@ -520,5 +541,19 @@ mod tests {
         assert!(at.flag("f", true));
         assert_eq!(at.text("e", 9), None);
         assert_eq!(collector.finish(()).unwrap_err().len(), 3);
+    }
+
+    #[test]
+    fn the_query_values_of_a_url_are_not_shown() {
+        for (text, shown) in [
+            (
+                "http://u:p@a.test/a b?key=s t&v=\"u",
+                "http://[redacted]@a.test/a b?key=[redacted]&v=[redacted]",
+            ),
+            ("https://(www.)?a.test", "https://(www.)?a.test"),
+            ("a ? b == 1 : c", "a ? b == 1 : c"),
+        ] {
+            assert_eq!(display_value("target", &json!(text)), format!("{shown:?}"));
+        }
     }
 }

@@ -106,6 +106,7 @@ pub(super) fn plan(api_id: &ApiId, plan: &PlanSummary) -> Plan {
     Plan {
         id: plan.id.to_string(),
         impact: None,
+        notices: Vec::new(),
         name: plan.name.clone(),
         security: plan.security.clone(),
         status: plan.stage.as_str().to_owned(),

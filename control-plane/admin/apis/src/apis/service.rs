@@ -10,7 +10,7 @@ use tidegate_control_admin_core::{
     traffic::Traffic,
 };
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{Kind, document::parse_value};
+use tidegate_model::Kind;
 use tidegate_proto::admin::v1::{
     Api, ApplyRequest, ApplyResponse, CompareApiRequest, CompareApiResponse, DeleteApiRequest,
     DeleteApiResponse, DeletePlanResponse, DeployApiRequest, Deployment, DeploymentProgress,
@@ -488,15 +488,14 @@ impl api_service_server::ApiService for ApiService {
     async fn put_plan(&self, request: Request<PutPlanRequest>) -> Result<Response<Plan>, Status> {
         let (call, body) = WriteCall::accept(request, "PutPlan")?;
         let environment = environment(&body.environment)?;
-        let given = parse_value("plan", &document_text::plan(&body)?);
-        let given = given.map_err(|violation| AdminError::Invalid(vec![violation]))?;
+        let (given, notices) = document_text::plan(&body)?;
         let new_id = mint::resource_id("plan", &call.seed());
         let (target, api, plan) = (environment.clone(), body.api.clone(), body.plan);
         let prepare =
             move |state: &dyn StateReader| plans::put(state, &target, &api, &plan, &given, &new_id);
         let committed = self.store.write(&call, prepare).await?;
-        self.plan_response(&call, &committed, environment, body.api)
-            .await
+        let response = self.plan_response(&call, &committed, environment, body.api);
+        Ok(response.await?.map(|plan| Plan { notices, ..plan }))
     }
 
     async fn delete_plan(

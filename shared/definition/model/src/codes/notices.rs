@@ -185,6 +185,8 @@ codes! {
             => "Close it with `tidegate subscription close ID`, or add its manifest again.",
         OtherEnvironment = "other-environment": "A list of members belongs to another environment."
             => "Apply the document in that environment, or change its `environment`.",
+        OwnerNotTransferred = "owner-not-transferred": "The caller may not transfer an object to the `primaryOwner` of its specification."
+            => "Ask an administrator to run `tidegate member transfer`, or remove the field.",
         PageFileMissing = "page-file-missing": "The file of a page's attachment is missing."
             => "Upload the file, and attach it to the page.",
         PageLeftOut = "page-left-out": "A page in a definition is not stored as a page."
@@ -243,6 +245,8 @@ codes! {
             => "Create it, or correct the name. Replace an ID from Gravitee with the name.",
         UnknownMember = "unknown-member": "A member is a user or group that does not exist."
             => "Create the user or group, and apply again.",
+        UnknownParent = "unknown-parent": "A page in a definition names a folder that the definition does not have."
+            => "Correct the page's parent, or add the folder to `pages`.",
         UnlistedMember = "unlisted-member": "A member exists that the document does not list."
             => "List the member, or apply with `--prune`.",
     }

@@ -34,7 +34,8 @@ pub use managed::{clear_manager, managed_by, set_manager};
 pub use origins::Origins;
 pub(crate) use parse::parse_single;
 pub use parse::{
-    WrittenDocument, parse_source, parse_value, parse_values, split_file, unsupported,
+    WrittenDocument, ambiguous_numbers, parse_source, parse_value, parse_values, split_file,
+    unsupported,
 };
 pub use plain::{Manifest, PlainDocument, PlainKind, export_manifest};
 pub use resource::{ResourceDocument, resolve_references};

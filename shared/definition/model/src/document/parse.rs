@@ -9,7 +9,12 @@ use super::{
     source::{self, SourceOptions},
     types::SourceDocument,
 };
-use crate::{Kind, edition::Edition, limits::PAGE_SOURCE_BYTES_MAX, violation::Violation};
+use crate::{
+    Kind,
+    edition::Edition,
+    limits::PAGE_SOURCE_BYTES_MAX,
+    violation::{Notice, Violation},
+};
 
 const MANIFEST: SourceOptions = SourceOptions {
     // Without its leading zeros, it would link a user to another person.
@@ -64,6 +69,16 @@ pub fn parse_values(
 ) -> Result<Vec<Value>, Violation> {
     let documents = source::parse(content, options).map_err(|error| error.into_violation(name))?;
     Ok(documents.into_iter().map(|located| located.value).collect())
+}
+
+/// Returns the warnings about the numbers of a file that [`parse_values`] accepts, with their paths in their documents.
+#[must_use]
+pub fn ambiguous_numbers(content: &[u8], options: SourceOptions) -> Vec<Notice> {
+    let documents = source::parse(content, options).unwrap_or_default();
+    documents
+        .into_iter()
+        .flat_map(|located| located.notices)
+        .collect()
 }
 
 /// Parses a JSON or YAML file of one or more documents in any format but `tidegate/v2`. The function of this name in

@@ -463,10 +463,22 @@ fn the_link_of_a_user_keeps_its_digits() {
 
 #[test]
 fn an_export_gets_no_gateway_field_that_would_be_rejected() {
-    for (kind, status, is_renamed) in [("MESSAGE", 418, true), ("PROXY", 0, false)] {
+    let count = |value: &str| json!({"type": "COUNT", "value": value});
+    for (kind, status, sampling, is_renamed) in [
+        ("MESSAGE", 418, count("10"), true),
+        ("PROXY", 0, count("10"), false),
+        ("MESSAGE", 0, count("1"), false),
+        (
+            "MESSAGE",
+            0,
+            json!({"type": "TEMPORAL", "value": "P1S"}),
+            false,
+        ),
+        ("MESSAGE", 0, json!("COUNT"), false),
+    ] {
         let export = json!({"api": {
             "name": "a", "definitionVersion": "V4", "type": kind, "listeners": [],
-            "analytics": {"sampling": {"type": "COUNT", "value": "10"}},
+            "analytics": {"sampling": sampling},
             "responseTemplates": {"DEFAULT": {"text": {"statusCode": status}}},
         }});
         let SourceDocument::Api(api) = super::recognise(export).unwrap() else {
@@ -483,4 +495,10 @@ fn an_export_gets_no_gateway_field_that_would_be_rejected() {
             );
         }
     }
+}
+
+#[test]
+fn json_documents_with_yaml_separators_get_the_error_of_yaml() {
+    let error = split_file("x", "{\"a\": 1}\r\n---\r\n".repeat(10_001).as_bytes()).unwrap_err();
+    assert_eq!(error.expected, "at most 10000");
 }

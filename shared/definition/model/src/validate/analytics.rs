@@ -1,5 +1,6 @@
 //! Validation of analytics settings. Source: Gravitee APIM 4.6.
 
+use jiff::{Span, SpanRelativeTo};
 use serde_json::Value;
 
 use crate::{
@@ -74,6 +75,31 @@ fn check_logging(logging: &JsonCursor<'_>, kind: ApiKind) {
             }
         }
     }
+}
+
+/// Returns whether the `value` of a `messageSampling` begins as a duration, but is none. It can be stored, and edges reject it.
+#[must_use]
+pub fn has_invalid_duration(sampling: &Value) -> bool {
+    let value = sampling
+        .get("value")
+        .and_then(Value::as_str)
+        .unwrap_or_default()
+        .trim();
+    let duration = value
+        .parse::<Span>()
+        .and_then(|span| span.to_duration(SpanRelativeTo::days_are_24_hours()));
+    value.starts_with('P') && duration.is_err()
+}
+
+/// Returns whether a message API can run with this `messageSampling`.
+pub(crate) fn is_valid_sampling(sampling: &Value) -> bool {
+    let collector = ViolationCollector::default();
+    check_sampling(
+        &JsonCursor::root(sampling, &collector),
+        ApiKind::Message,
+        &collector,
+    );
+    sampling.is_object() && !has_invalid_duration(sampling) && collector.finish(()).is_ok()
 }
 
 fn check_sampling(sampling: &JsonCursor<'_>, kind: ApiKind, collector: &ViolationCollector) {

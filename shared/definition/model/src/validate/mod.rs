@@ -19,6 +19,8 @@ mod services;
 #[cfg(test)]
 mod tests;
 
+pub use analytics::has_invalid_duration;
+pub(crate) use analytics::is_valid_sampling;
 pub(crate) use api::describe_unserved;
 pub use api::{Checked, check_api, deployable, validate_api};
 pub use claims::{ListenerClaim, is_preferred_host, listener_claims, without_port};

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use tidegate_model::{
     Kind, SecretName, Violation, lenient::Lenient as _, lenient_structs, schema::Secrecy,
-    validate::is_within,
+    validate::is_within, without_query_values,
 };
 
 use super::marks::Marks;
@@ -64,6 +64,7 @@ pub fn redact_violations(kind: Kind, document: &Value, violations: &mut [Violati
     }
     for violation in violations.iter_mut() {
         mask_user_info(&mut violation.value);
+        violation.value = without_query_values(&violation.value);
     }
     visit_secrets(kind, document, &mut |secret| {
         if !secret.is_literal() {

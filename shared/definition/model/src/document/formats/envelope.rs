@@ -10,6 +10,7 @@ use super::{
 use crate::{
     document::{DocumentFormat, ExportInfo, SourceDocument, canonical},
     read::{JsonCursor, ViolationCollector},
+    validate::is_valid_sampling,
     violation::Violation,
 };
 
@@ -69,6 +70,7 @@ fn use_gateway_names(api: &mut JsonObject) {
     let kind = api.get("type").and_then(Value::as_str);
     if kind.is_some_and(|kind| kind.eq_ignore_ascii_case("message"))
         && let Some(analytics) = api.get_mut("analytics")
+        && analytics.get("sampling").is_some_and(is_valid_sampling)
     {
         rename(analytics, "sampling", "messageSampling");
     }

@@ -32,6 +32,10 @@ pub(in crate::document) fn parse(
     let start = text.trim_start();
     let parsed = if start.starts_with(['{', '[']) || json::is_comment(start) {
         match json::parse(&text, options) {
+            // Only YAML has this separator, so its error is the relevant one.
+            Err(Error::Syntax(_)) if text.lines().any(|line| line.trim_end() == "---") => {
+                yaml::parse(&text, options)
+            }
             // Flow-style YAML looks like JSON. Retry only on syntax errors, so that limits and
             // duplicate keys stay errors.
             Err(error @ Error::Syntax(_)) => yaml::parse(&text, options).or(Err(error)),
