@@ -164,6 +164,11 @@ impl From<Status> for Failure {
             }
             _ if matches!(kind, Kind::Unsupported | Kind::UnknownMethod) => "the control-plane node is too old for this command: upgrade all nodes, then run `tidegate cluster raise-level`".to_owned(),
             _ if timed_out => "timed out waiting for the control-plane node".to_owned(),
+            // Each command makes its own key.
+            text if status.code() == Code::DeadlineExceeded => text.replace(
+                "repeat the call with the same idempotency key to learn its outcome",
+                "a change may still have been stored, and --timeout allows more time",
+            ),
             text => text.to_owned(),
         };
         let violations = field_violations(&status);
@@ -260,5 +265,22 @@ fn hint_for(code: ErrorCode) -> Option<&'static str> {
 impl From<std::io::Error> for Failure {
     fn from(error: std::io::Error) -> Self {
         Self::failed(error.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_deadline_names_the_flag_instead_of_the_idempotency_key() {
+        let status = Status::deadline_exceeded(
+            "deadline exceeded; repeat the call with the same idempotency key to learn its outcome (after 1 of 5 batches)",
+        );
+        let message = Failure::from(status).to_string();
+        assert!(
+            message.contains("--timeout allows more time (after 1 of 5"),
+            "{message}"
+        );
     }
 }

@@ -55,11 +55,22 @@ impl Registry {
     }
 
     /// Fails unless the caller may perform every one of `ops`. An operation of no kind needs an administrator.
-    pub(crate) fn authorize(
+    pub fn authorize(
         self,
         state: &dyn StateReader,
         principal: &Principal<'_>,
         ops: &[Op],
+    ) -> Result<(), AdminError> {
+        self.authorize_with(state, principal, ops, |_, _, error| error)
+    }
+
+    /// Like [`Self::authorize`]. `explain` can add to the error of an operation of a kind.
+    pub fn authorize_with(
+        self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+        ops: &[Op],
+        explain: impl Fn(Kind, &Op, AdminError) -> AdminError,
     ) -> Result<(), AdminError> {
         let mut check = Check {
             state,
@@ -70,7 +81,10 @@ impl Registry {
         for op in ops.iter().filter(|_| !principal.is_admin()) {
             match operation_kind(op) {
                 Some(kind) if kind.declaration().write == Guard::Derived => {}
-                Some(kind) => self.rules(kind).authorize(&mut check, op)?,
+                Some(kind) => self
+                    .rules(kind)
+                    .authorize(&mut check, op)
+                    .map_err(|error| explain(kind, op, error))?,
                 // Clients cannot submit one: it records an action that has passed its own rule.
                 None if matches!(op, Op::AppendAudit(_)) => {}
                 None => check.require_admin()?,

@@ -1,6 +1,6 @@
 //! A write before and after its commit.
 
-use std::collections::BTreeMap;
+use std::{borrow::Cow, collections::BTreeMap};
 
 use bytes::Bytes;
 use tidegate_control_distribution::rollouts::Change;
@@ -25,6 +25,16 @@ pub struct PreparedWrite {
 }
 
 impl PreparedWrite {
+    /// Returns the operations without those that only empty an API before its deletion, as pruning does.
+    pub fn changes(&self) -> Cow<'_, [Op]> {
+        let ops = &self.ops;
+        let is_change = |op: &&Op| !matches!(op, Op::PutApi(put) if put.record.document.is_empty());
+        match ops.iter().all(|op| is_change(&op)) {
+            true => Cow::Borrowed(ops),
+            false => ops.iter().filter(is_change).cloned().collect(),
+        }
+    }
+
     /// Adds the preconditions and operations of another write.
     pub fn append(&mut self, other: Self) {
         self.preconditions.extend(other.preconditions);

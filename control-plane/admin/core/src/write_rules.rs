@@ -39,14 +39,9 @@ pub struct PendingWrite<'a> {
 }
 
 impl PendingWrite<'_> {
-    /// Returns the operations without those that only empty an API before its deletion, as pruning does.
+    /// See [`PreparedWrite::changes`].
     pub fn changes(&self) -> Cow<'_, [Op]> {
-        let ops = &self.prepared.ops;
-        let is_change = |op: &&Op| !matches!(op, Op::PutApi(put) if put.record.document.is_empty());
-        match ops.iter().all(|op| is_change(&op)) {
-            true => Cow::Borrowed(ops),
-            false => ops.iter().filter(is_change).cloned().collect(),
-        }
+        self.prepared.changes()
     }
 }
 

@@ -6,9 +6,9 @@ use tidegate_control_admin_core::{AdminError, lookup, mint};
 use tidegate_control_admin_portal::pages::PageTerms;
 use tidegate_control_admin_subscriptions::{applications::ApplicationType, subscriptions::declare};
 use tidegate_model::{
-    ErrorCode, Kind,
+    ErrorCode,
     access::{Action, Permission},
-    document::{ApplicationDocument, SourceDocument},
+    document::ApplicationDocument,
 };
 use tidegate_proto::admin::v1::apply_result::Outcome;
 use tidegate_state::{
@@ -27,12 +27,14 @@ impl Batch<'_> {
         let Some(applied) = self.add_resource(index, source, ApplicationType, document)? else {
             return Ok(());
         };
-        self.record_manager(&applied.prepared.record.id)?;
+        let (environment, record) = (&self.parsed.environment, &applied.prepared.record);
+        self.applications
+            .insert(record.id.clone(), (index, record.clone()));
+        self.record_manager(&record.id)?;
         // A generated ID means that very application. One that a person has chosen is as easy to guess as a name.
         if document.id.as_deref().is_some_and(mint::is_generated_id) {
             return Ok(());
         }
-        let (environment, record) = (&self.parsed.environment, &applied.prepared.record);
         let reference = document.id.as_deref().unwrap_or(&document.name);
         if let Some(stored) = query::application(self.state, environment, &record.id)?
             && let Some(owner) = self.foreign_owner(reference, &stored.value)?
@@ -109,12 +111,9 @@ impl Batch<'_> {
         reference: &str,
     ) -> Result<(), AdminError> {
         let application = lookup::application(after, &self.parsed.environment, reference)?.value;
-        let (kind, id) = (Kind::Application.manifest_kind(), application.id.as_str());
+        let id = application.id.as_str();
         let is_identified = (reference == id && mint::is_generated_id(id))
-            || self
-                .results
-                .iter()
-                .any(|(_, it)| it.kind == kind && it.id == id);
+            || self.applications.contains_key(&application.id);
         if !is_identified && let Some(owner) = self.foreign_owner(reference, &application)? {
             return self.reject_unadopted(source, reference, &owner);
         }
@@ -125,17 +124,17 @@ impl Batch<'_> {
     fn repeats_subscriptions(&self, application: &ApplicationRecord) -> bool {
         let references = [application.id.as_str(), application.name.as_str()];
         let mut has_any = false;
-        for (_, document) in &self.parsed.documents {
-            if let SourceDocument::Subscription(one) = document
-                && references.contains(&one.application.name.as_str())
-            {
-                let environment = &self.parsed.environment;
-                let declared = declare(self.state, environment, one, String::new(), &PageTerms);
-                if !declared.is_ok_and(|(result, _)| result.outcome() == Outcome::Unchanged) {
-                    return false;
-                }
-                has_any = true;
+        for one in references
+            .into_iter()
+            .filter_map(|it| self.subscriptions.get(it))
+            .flatten()
+        {
+            let environment = &self.parsed.environment;
+            let declared = declare(self.state, environment, one, String::new(), &PageTerms);
+            if !declared.is_ok_and(|(result, _)| result.outcome() == Outcome::Unchanged) {
+                return false;
             }
+            has_any = true;
         }
         has_any
     }

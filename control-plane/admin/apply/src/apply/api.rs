@@ -74,10 +74,7 @@ impl<'a> Batch<'a> {
         };
         match apis::check(self.groups(), self.principal, document, started, &claims)? {
             Ok(checked) => self.add_draft(index, source, &desired, &checked),
-            Err(violations) => {
-                self.violations.extend(violations);
-                Ok(())
-            }
+            Err(violations) => self.reject_api(&desired.document, violations),
         }
     }
 

@@ -9,10 +9,10 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::{
     Violation,
-    document::{SourceDocument, unsupported},
+    document::{SourceDocument, SubscriptionDocument, unsupported},
 };
 use tidegate_proto::admin::v1::{ApplyResult, Deployment, apply_result::Outcome};
-use tidegate_state::{ApiId, PlanId, StateReader, query};
+use tidegate_state::{ApiId, ApplicationId, ApplicationRecord, PlanId, StateReader, query};
 
 use super::{
     claims::Claims,
@@ -96,6 +96,8 @@ fn attempt(
             }
         }
     }
+    batch.explain_held_paths();
+    batch.check_applications()?;
     batch.check_removed_plans()?;
     batch.prune_assets()?;
     batch.add_subscriptions(state)?;
@@ -108,6 +110,7 @@ fn attempt(
     batch.add_members(state)?;
     batch.report_terms(state)?;
     batch.report_managers(state)?;
+    batch.name_denied_document(state)?;
     let write = batch.finish()?;
     if parsed.dry_run && parsed.extent == Extent::Atomic {
         dry_run::check(state, &write)?;
@@ -129,6 +132,12 @@ pub(super) struct Batch<'a> {
     pub(super) violations: Vec<Violation>,
     /// Claims of the preceding documents.
     pub(super) claims: Claims,
+    /// The positions of the violations about a stored API's path, with the ID of that API.
+    pub(super) held_paths: Vec<(usize, String)>,
+    /// The described applications, with the index of the last document of each.
+    pub(super) applications: BTreeMap<ApplicationId, (usize, ApplicationRecord)>,
+    /// The subscription documents, by what they call their application.
+    pub(super) subscriptions: BTreeMap<&'a str, Vec<&'a SubscriptionDocument>>,
     pub(super) groups: Vec<NewGroup>,
     /// Kind and ID of the non-API resources that the request's documents describe.
     pub(super) described: BTreeSet<(&'static str, String)>,
@@ -155,6 +164,15 @@ impl<'a> Batch<'a> {
         parsed: &'a ParsedApply,
         rejected: &'a Rejected,
     ) -> Self {
+        let mut subscriptions = BTreeMap::<&str, Vec<&SubscriptionDocument>>::new();
+        for (_, document) in &parsed.documents {
+            if let SourceDocument::Subscription(one) = document {
+                subscriptions
+                    .entry(one.application.name.as_str())
+                    .or_default()
+                    .push(one);
+            }
+        }
         Self {
             state,
             principal,
@@ -163,6 +181,9 @@ impl<'a> Batch<'a> {
             results: Vec::new(),
             violations: Vec::new(),
             claims: Claims::default(),
+            held_paths: Vec::new(),
+            applications: BTreeMap::new(),
+            subscriptions,
             groups: Vec::new(),
             described: BTreeSet::new(),
             pending: Vec::new(),

@@ -23,6 +23,16 @@ impl DocumentLines {
         by_name.insert(name.to_owned(), lines);
     }
 
+    /// Returns the file of a document and, if it is known, its line.
+    pub(super) fn location(&self, file: &str, document: &SourceDocument) -> String {
+        let (kind, name) = document.kind_and_name();
+        let by_name = self.0.get(&(file.to_owned(), kind.to_owned()));
+        match by_name.and_then(|all| all.get(name)) {
+            Some(lines) => format!("{file}:{}", lines.of("")),
+            None => file.to_owned(),
+        }
+    }
+
     /// Gives a violation its file and, in `tidegate/v2`, its line and written path.
     pub(super) fn locate_violation(
         &self,

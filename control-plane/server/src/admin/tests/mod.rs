@@ -1,5 +1,6 @@
 //! The rules between teams on a state in memory, from manifests to committed writes.
 
+mod apply;
 mod certificates;
 mod cluster;
 mod dictionaries;

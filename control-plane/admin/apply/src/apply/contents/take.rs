@@ -203,6 +203,11 @@ impl Import<'_> {
             converted.filter_map(|(position, page)| Some((position.parse::<usize>().ok()?, page)));
         let pages = self.identify(converted.collect(), &entries, &known)?;
         link_terms(document, before, &known, &pages);
+        self.notices.extend(
+            pages
+                .iter()
+                .filter_map(|(at, page)| unknown_parent(*at, &entries[*at], page)),
+        );
 
         let ids: BTreeMap<usize, String> = pages
             .iter()
@@ -384,6 +389,18 @@ fn restore(document: &mut Value, before: Option<&Value>) {
             None => fields.shift_remove(field),
         };
     }
+}
+
+/// Returns a notice if an entry names a folder, and its page is in none.
+fn unknown_parent(position: usize, entry: &Value, page: &Page) -> Option<Notice> {
+    let mut named = ["parent", "parentId"]
+        .into_iter()
+        .filter_map(|field| Some((field, text(entry, field)?)));
+    let (field, parent) = named.find(|(_, parent)| !["", "ROOT"].contains(parent))?;
+    page.parent.is_empty().then(|| {
+        let message = format!("there is no folder {parent:?}, so the page is at the top, where no folder limits who reads it");
+        Notice::new(NoticeCode::UnknownParent, format!("{PAGES_FIELD}[{position}].{field}"), message)
+    })
 }
 
 fn left_out(path: &str, cause: &str) -> Notice {
