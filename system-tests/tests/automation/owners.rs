@@ -1,6 +1,6 @@
 //! Who owns an object, and which tool manages it.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tidegate_testkit::Upstream;
 
 use super::{
@@ -30,7 +30,13 @@ fn the_primary_owner_follows_the_specification_of_a_caller_who_may_transfer() ->
     admin.put("/groups", &json!({"hrid": "devs", "name": "Devs"}))?;
     let group = json!({"id": "devs", "type": "GROUP"});
     api["primaryOwner"] = group.clone();
-    ann.call("PUT", "/apis", &api, 403)?;
+    let stays_with = |api: &Value, owner: &str| {
+        let warnings = ann.put("/apis", api)?["errors"].to_string();
+        assert!(warnings.contains("primaryOwner: not applied"), "{warnings}");
+        assert_eq!(ann.get("/apis/shop")?["primaryOwner"]["id"], owner);
+        anyhow::Ok(())
+    };
+    stays_with(&api, "ann")?;
 
     api["primaryOwner"] = json!({"id": "Bob"});
     for _ in 0..2 {
@@ -38,7 +44,7 @@ fn the_primary_owner_follows_the_specification_of_a_caller_who_may_transfer() ->
         assert_eq!(bob.get("/apis/shop")?["primaryOwner"], api["primaryOwner"]);
     }
     api["primaryOwner"] = json!({"id": "ann"});
-    ann.call("PUT", "/apis", &api, 403)?;
+    stays_with(&api, "bob")?;
 
     api["primaryOwner"] = group;
     admin.put("/apis", &api)?;
@@ -58,16 +64,34 @@ fn an_older_operator_deletes_nothing_that_apply_manages() -> anyhow::Result<()> 
     let file = system.write("shop.yaml", MANIFESTS)?;
     system.ok(&["apply", "-f", &file, "--managed-by", "pipeline"])?;
     let mut client = Automation::new(Rest::admin(&system)?)?;
-    for path in [
-        "/management/v2/environments/DEFAULT/apis/shop?closePlans=true",
-        "/management/organizations/DEFAULT/environments/DEFAULT/applications/till",
+    let shop =
+        "/management/v2/organizations/DEFAULT/environments/DEFAULT/apis/shop?closePlans=true";
+    let till = "/management/organizations/DEFAULT/environments/DEFAULT/applications/till";
+    // An empty header keeps curl from sending its own.
+    for (path, accept, is_operator) in [
+        (shop, "Accept:", true),
+        (till, "Accept:", true),
+        (
+            "/management/v2/environments/DEFAULT/apis/shop?closePlans=true",
+            "Accept:",
+            false,
+        ),
+        (till, "Accept: application/json", false),
     ] {
-        let response =
-            client
-                .rest
-                .send("DELETE", path, &["User-Agent: Go-http-client/1.1"], None)?;
-        assert_eq!(response.json(409)?["technicalCode"], "MANAGED_ELSEWHERE");
+        let response = client.rest.send(
+            "DELETE",
+            path,
+            &["User-Agent: Go-http-client/1.1", accept],
+            None,
+        )?;
+        assert_eq!(
+            response.text.contains("MANAGED_ELSEWHERE"),
+            is_operator,
+            "{path}"
+        );
     }
+    assert_eq!(client.rest.get("/applications/till")?.status, 404);
+    system.ok(&["apply", "-f", &file, "--managed-by", "pipeline"])?;
     for (agent, status) in [("terraform", 409), ("curl", 200), ("terraform", 200)] {
         client.agent = agent;
         client.call("PUT", "/applications", &application(), status)?;

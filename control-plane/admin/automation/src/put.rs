@@ -15,7 +15,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_subscriptions::subscriptions::Desired;
 use tidegate_model::{Kind, Notice, NoticeCode, access::default_api_role};
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, SourceDocument};
-use tidegate_state::{Overlay, StateReader, UserId, op::WithdrawAsset};
+use tidegate_state::{Op, Overlay, StateReader, UserId, op::WithdrawAsset};
 
 use crate::{
     convert::{Converted, group::check_role_kept, to_manifest},
@@ -100,7 +100,8 @@ impl Put {
             )?;
         }
         let changed = (&object, stored.is_none());
-        write.append(self.members(&after, principal, changed, &mut applied, &mut notices)?);
+        let states = (state, &after as &dyn StateReader);
+        notices.extend(self.members(states, principal, changed, &mut applied, &mut write)?);
         let mut submission = Submission::new(
             self.specification.clone(),
             &self.call.identity.token_id,
@@ -117,24 +118,31 @@ impl Put {
         Ok(write)
     }
 
-    /// Prepares the memberships that follow from the specification.
+    /// Adds the memberships that follow from the specification to `write`, which leads from `before` to `state`.
     fn members(
         &self,
-        state: &dyn StateReader,
+        (before, state): (&dyn StateReader, &dyn StateReader),
         principal: &Principal<'_>,
         (object, is_new): (&Object, bool),
         applied: &mut Applied,
-        notices: &mut Vec<Notice>,
-    ) -> Result<PreparedWrite, AdminError> {
+        write: &mut PreparedWrite,
+    ) -> Result<Vec<Notice>, AdminError> {
+        let mut notices = Vec::new();
         let Some(members) = Members::of(state, &self.named.environment, object) else {
-            return Ok(PreparedWrite::default());
+            return Ok(notices);
         };
         let creator = principal
             .name()
             .filter(|_| is_new && members.target.is_owned())
             .map(|name| Member::User(UserId::unchecked(name)));
         let lists = (&mut applied.members, &self.specification);
-        let mut write = members.prepare(principal, creator.as_ref(), lists, notices)?;
+        let registry = self.files.store.registry();
+        let authorize = |more: &[Op]| {
+            registry.authorize(before, principal, &[write.ops.as_slice(), more].concat())
+        };
+        let listed =
+            members.prepare(principal, creator.as_ref(), lists, &authorize, &mut notices)?;
+        write.append(listed);
         if matches!(object, Object::Group(_)) {
             let group = (&self.named, &self.specification);
             write.append(group_role::prepare(
@@ -142,10 +150,10 @@ impl Put {
                 principal,
                 &self.files,
                 group,
-                notices,
+                &mut notices,
             )?);
         }
-        Ok(write)
+        Ok(notices)
     }
 
     /// Converts the specification, and fills in what depends on the state.
