@@ -274,6 +274,18 @@ pub(crate) fn invalid_field(location: &str, message: &str) -> Problem {
     invalid(vec![detail(location, message)])
 }
 
+/// Rejects the `other` fields of the object at `path`, except those that are `ignored`.
+pub(crate) fn reject_unknown(
+    path: &str,
+    other: &Map<String, Value>,
+    ignored: &[&str],
+) -> Result<(), Problem> {
+    match other.keys().find(|name| !ignored.contains(&name.as_str())) {
+        Some(name) => Err(invalid_field(path, &format!("unknown field {name:?}"))),
+        None => Ok(()),
+    }
+}
+
 /// Parses a JSON document returned by the operator API.
 pub(crate) fn parse_document(bytes: &[u8]) -> Result<Value, Problem> {
     serde_json::from_slice(bytes).map_err(|error| internal(&error))

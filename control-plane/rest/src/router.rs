@@ -112,6 +112,10 @@ pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, Rou
     }
     let mut router = browser::router(admin.clone());
     for (path, served) in methods {
+        // Gravitee ignores a trailing slash, and scripts for version 1 often have one.
+        if path.starts_with(BASE_V1) {
+            router = router.route(&format!("{path}/"), served.clone());
+        }
         router = router.route(&path, served);
     }
     let document = serve_json(&openapi::document(&groups));

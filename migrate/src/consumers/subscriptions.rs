@@ -80,6 +80,7 @@ impl Translation<'_> {
             plan_id: source.plan_id.clone(),
             application_id: source.application_id.clone(),
             state,
+            created_ms: source.created_ms,
             starting_ms: source.starting_ms,
             ending_ms: source.ending_ms,
             metadata: self.metadata(state)?,
@@ -176,7 +177,7 @@ impl Translation<'_> {
             );
         }
         let message = format!(
-            "a webhook arrives stopped; stop it in Gravitee, and then run `tidegate subscription start {}`",
+            "no run starts a webhook; unless you have done so, stop it in Gravitee, and then run `tidegate subscription start {}`",
             self.key.id
         );
         self.out

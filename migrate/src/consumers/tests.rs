@@ -92,6 +92,7 @@ fn the_oldest_active_application_keeps_a_name_and_a_client_id() {
         let Body::Application(body) = &item.body else {
             panic!("{item:?}")
         };
+        assert_eq!(body.is_archived, body.created_ms == Some(1));
         assert_eq!(item.name == "Shop", item.key.id == "old");
         assert_eq!(body.client_id == "client", item.key.id == "old");
         assert_eq!(

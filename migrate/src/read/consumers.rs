@@ -59,6 +59,7 @@ responses! {
         application: Identified,
         status: String,
         consumer_status: String,
+        created_at: Time,
         starting_at: Time,
         ending_at: Time,
         metadata: BTreeMap<String, Option<String>>,
@@ -94,7 +95,7 @@ pub(super) async fn applications(reader: &Reader<'_>) -> Vec<Application> {
 async fn application(reader: &Reader<'_>, id: String) -> Fetched<Application> {
     let url = route(&reader.v1, &["applications", &id]);
     let found: ApplicationResponse = reader.client.get(&url).await?;
-    let metadata: Vec<Metadata> = reader.client.get(&route(&url, &["metadata"])).await?;
+    let metadata: Fetched<Vec<Metadata>> = reader.client.get(&route(&url, &["metadata"])).await;
     let url = route(&url, &["members"]);
     let mut members = Vec::new();
     for (id, entry) in reader.client.list(&url, Paging::None).await? {
@@ -114,8 +115,8 @@ async fn application(reader: &Reader<'_>, id: String) -> Fetched<Application> {
         api_key_mode: found.api_key_mode.to_uppercase(),
         client_id: app.client_id.or(oauth.client_id).unwrap_or_default(),
         client_certificate: tls.client_certificate,
-        metadata: metadata
-            .into_iter()
+is_metadata_unread: metadata.is_err(),
+metadata: metadata.unwrap_or_default().into_iter()
             .map(|one| (one.key, one.value))
             .collect(),
         created_ms: found.created_at.0,
@@ -174,6 +175,7 @@ async fn subscription(reader: &Reader<'_>, id: String, entry: Value) -> Fetched<
         application_id: found.application.id,
         status: found.status.to_uppercase(),
         consumer_status: found.consumer_status.to_uppercase(),
+        created_ms: found.created_at.0,
         starting_ms: found.starting_at.0,
         ending_ms: found.ending_at.0,
         metadata: metadata

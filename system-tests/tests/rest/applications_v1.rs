@@ -36,9 +36,10 @@ fn an_application_gets_members_a_subscription_and_keys() -> anyhow::Result<()> {
     system.ok(&["apply", "-f", &system.write("group.yaml", group)?])?;
 
     let new = json!({"name": "till", "groups": ["sales"], "settings": {"app": {"client_id": "till-client"}}});
+    assert_eq!(send(&admin, "POST", &json!({}))?.status, 400);
     let till = send(&admin, "POST", &new)?.json(201)?;
     assert_eq!(till["settings"], new["settings"]);
-    assert_eq!(call(&admin, "GET ?group=sales")?.json(200)?, json!([till]));
+    assert_eq!(call(&admin, "GET /?group=sales")?.json(200)?, json!([till]));
     for query in ["size=1&page=2", "size=1&order=-name"] {
         let page = call(&admin, &format!("GET /_paged?{query}"))?.json(200)?;
         assert_eq!(page["data"], json!([till]));
@@ -58,7 +59,7 @@ fn an_application_gets_members_a_subscription_and_keys() -> anyhow::Result<()> {
         send(&admin, "POST /till/members/transfer_ownership", &member)?.status,
         200
     );
-    let updated = send(&ada, "PUT /till", &json!({"name": "till", "groups": []}))?.json(200)?;
+    let updated = send(&ada, "PUT /till", &json!({"groups": []}))?.json(200)?;
     assert_eq!(
         json!([
             updated["owner"]["id"],
@@ -88,7 +89,12 @@ fn subscribe(admin: &Rest<'_>, ada: &Rest<'_>) -> anyhow::Result<()> {
     assert_eq!(call(ada, &create.replace("till", "shop"))?.status, 404);
     let created = call(ada, &create)?.json(201)?;
     await_key(ada.system, text(&created["keys"][0]), 200)?;
-    let page = call(ada, "GET /till/subscriptions")?.json(200)?;
+    assert_eq!(
+        call(ada, "GET /till/subscriptions?expand=keys")?.status,
+        400
+    );
+    let page = call(ada, "GET /till/subscriptions/?expand=security")?.json(200)?;
+    assert_eq!(page["data"][0]["security"], "API_KEY");
     assert_eq!(page["data"][0]["plan"], plan);
     assert_eq!(page["metadata"][plan]["name"], "Silver");
 

@@ -35,6 +35,11 @@ fn a_group_is_created_changed_deployed_and_deleted() -> anyhow::Result<()> {
             .status,
         412
     );
+    assert_eq!(
+        rest.json("PUT", &one, &[], &json!({"step": []}))?.status,
+        400
+    );
+    rest.json("PUT", &one, &[], &group)?.json(200)?;
     let changed = rest.json("PUT", &one, &[], &change)?.json(200)?;
     assert_eq!(changed["lifecycleState"], "PENDING");
     assert_eq!(changed["phase"], "REQUEST");

@@ -4,8 +4,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, bounded, mint::resource_id};
+use tidegate_control_admin_identity::members::former_id_key;
 use tidegate_migration_item::{ItemKey, ItemKind};
-use tidegate_model::Kind;
+use tidegate_model::{ErrorCode, Kind};
 use tidegate_proto::admin::v1::MigrationSource;
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Page, Resource, ResourceKind,
@@ -25,7 +26,7 @@ const RECORDS: Documents<'static> = Documents {
 };
 
 /// An environment of Gravitee, in lower case.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Source {
     pub name: String,
     pub organization: String,
@@ -52,17 +53,25 @@ impl Source {
 pub(crate) struct Record {
     /// The ID in Gravitee.
     pub id: String,
+/// `None` for a kind that environments share.
+pub source: Option<Source>,
     pub local_id: String,
     pub name: String,
     /// The API of a subscription.
     pub api_id: String,
     /// The digest of the last item that was stored, at least in part.
     pub written: String,
+/// The same, without the fields whose changes conflict with no edit.
+pub unmerged: String,
     /// The digest of the last item whose withdrawals have reached the object.
     pub restricted: String,
     /// The digest of the object as a run has left it. Any other means that it was edited here.
     pub observed: String,
     pub status: Status,
+/// Whether a run has stopped the object after it was edited here. Only then does a run resume an edited object.
+pub is_suspended: bool,
+/// The code, path and message of each difference that storing it has found. Later runs repeat them.
+pub notices: Vec<[String; 3]>,
     /// The importer's own data.
     pub memo: Value,
     /// The memberships that were written.
@@ -135,6 +144,51 @@ impl Records<'_> {
         })
     }
 
+/// Fails if the environment has APIs or applications from another source. The users of each source would get their
+/// roles in the objects of the other.
+pub(crate) fn require_only_source(self, state: &dyn StateReader) -> Result<(), AdminError> {
+let mut after: Option<String> = None;
+// One record of each prefix names its source.
+while let Some(first) = RECORDS.list(state, EnvironmentId::NONE, after.as_deref(), 1)?.items.pop() {
+let record: Record = decode(&first.value)?;
+if let Some(source) = record.source.as_ref().filter(|it| *it != self.source) {
+let others = Records { source, environment: self.environment };
+for kind in [ItemKind::Api, ItemKind::Application] {
+if first.value.id.starts_with(&others.prefix(kind)) && others.has_objects(state, kind)? {
+return Err(self.occupied_by(source));
+}
+}
+}
+let prefix = first.value.id.split('/').next().unwrap_or_default();
+after = Some(format!("{prefix}/~"));
+}
+Ok(())
+}
+
+fn has_objects(self, state: &dyn StateReader, kind: ItemKind) -> Result<bool, AdminError> {
+let mut after: Option<String> = None;
+loop {
+let page = self.list(state, kind, after.as_deref(), objects::PAGE_MAX)?;
+let is_found = page.items.iter().any(|it| it.object.is_some());
+if is_found || page.next.is_none() {
+return Ok(is_found);
+}
+after = page.next;
+}
+}
+
+fn occupied_by(self, other: &Source) -> AdminError {
+let Source { name, organization, environment } = other;
+let mut message = format!(
+"the environment {} was migrated from Gravitee's {organization}/{environment} at {name}, and takes no other source: choose another one with --environment",
+self.environment
+);
+if *organization == self.source.organization && *environment == self.source.environment {
+message = format!("{message}, or pass `--source-name {name}` if this is the same installation");
+}
+AdminError::Exists { code: ErrorCode::NameTaken, message }
+}
+
     /// Returns the write that replaces the record `before`. It has no operation if nothing has changed.
     pub(crate) fn put(
         self,
@@ -158,8 +212,8 @@ impl Records<'_> {
         let environment = resource(ResourceKind::Environment, "", self.environment);
         let document = DocumentRecord {
             name: id.clone(),
+            keys: Vec::from_iter((key.kind == ItemKind::User).then(|| former_id_key(&key.id, &id))),
             id,
-            keys: Vec::new(),
             document: encode(record).into(),
             owners: Vec::from_iter((!key.kind.is_shared()).then_some(environment)),
         };

@@ -169,6 +169,7 @@ async fn list(
 ) -> Result<Found<Page<Application>>, Problem> {
     let Filter { paging, query } = input.query;
     let request = SearchApplicationsRequest {
+        excludes_archived: false,
         environment: caller.environment.clone(),
         query,
         skip: paging.skip(),

@@ -5,26 +5,24 @@ use crate::{
     level::{
         ASSET_ROLLOUTS, AUDIT, CERTIFICATES, CLOSED_PLANS, DOCUMENTS, DRAFT_CLOSINGS,
         ENVIRONMENT_DELETION, EXACT_QUOTA_MARKS, FALLBACKS, KEPT_ACTORS, MARK_GENERATIONS,
-        NODE_RECORDS, OWNERSHIP, QUOTAS, REMOVED_ADDRESSES, ROLLOUTS, SCRAM_KEYS, SECRETS_ROTATION,
-        SEEN_IDENTITIES, SWITCH_TIMES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
+        MIGRATION, NODE_RECORDS, OWNERSHIP, QUOTAS, REMOVED_ADDRESSES, ROLLOUTS, SCRAM_KEYS,
+        SECRETS_ROTATION, SEEN_IDENTITIES, SWITCH_TIMES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
     },
     query,
     reader::StateReader,
-    record::AssetSharing,
+    record::{AssetSharing, SubscriptionRecord},
     rejection::{OpError, code, reject},
 };
 
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
     match op {
-        Op::PutSubscription(op) if op.record.webhook.iter().any(|it| it.has_newer_fields()) => {
-            WEBHOOK_POSITIONS
+        Op::PutApplication(op)
+            if op.record.original_created_ms.is_some() || op.record.is_archived =>
+        {
+            MIGRATION
         }
-        Op::PutSubscription(op) if op.record.webhook.is_some() => WEBHOOKS,
-        Op::PutSubscription(op) if op.record.accepted_terms.is_some() => TERMS,
-        Op::PutSubscription(op) if op.record.keys.iter().any(|key| !key.scram.is_empty()) => {
-            SCRAM_KEYS
-        }
+        Op::PutSubscription(op) => of_subscription(&op.record),
         Op::PutApi(op) if !op.record.draft_closed_plan_ids.is_empty() => DRAFT_CLOSINGS,
         Op::PutApi(op)
             if !op.record.removed_closed_plans.is_empty()
@@ -53,7 +51,6 @@ pub fn required(op: &Op) -> u32 {
         | Op::SetApiState(_)
         | Op::PutApplication(_)
         | Op::DeleteApplication(_)
-        | Op::PutSubscription(_)
         | Op::PutToken(_)
         | Op::DeleteToken(_)
         | Op::PutEnvironment(_)
@@ -81,6 +78,17 @@ pub fn required(op: &Op) -> u32 {
         Op::SetHighWaterMarks(_) => EXACT_QUOTA_MARKS,
         Op::PutDocument(op) => op.level.max(DOCUMENTS),
         Op::DeleteDocument(_) => DOCUMENTS,
+    }
+}
+
+fn of_subscription(record: &SubscriptionRecord) -> u32 {
+    match &record.webhook {
+        _ if record.original_created_ms.is_some() => MIGRATION,
+        Some(webhook) if webhook.has_newer_fields() => WEBHOOK_POSITIONS,
+        Some(_) => WEBHOOKS,
+        None if record.accepted_terms.is_some() => TERMS,
+        None if record.keys.iter().any(|key| !key.scram.is_empty()) => SCRAM_KEYS,
+        None => 1,
     }
 }
 

@@ -26,6 +26,12 @@ pub struct ApplicationRecord {
     /// PEM certificate for mutual TLS; empty when unset.
     #[prost(string, tag = "5")]
     pub client_certificate: String,
+    /// When it was created in the product that it was migrated from.
+    #[prost(uint64, optional, tag = "6")]
+    pub original_created_ms: Option<u64>,
+    /// Whether it was archived there, and has not been used here.
+    #[prost(bool, tag = "7")]
+    pub is_archived: bool,
 }
 
 /// Status of a subscription.
@@ -101,6 +107,9 @@ pub struct SubscriptionRecord {
     /// The terms and conditions that the subscriber has accepted.
     #[prost(message, optional, boxed, tag = "12")]
     pub accepted_terms: Option<Box<TermsRecord>>,
+    /// When it was created in the product that it was migrated from.
+    #[prost(uint64, optional, tag = "13")]
+    pub original_created_ms: Option<u64>,
 }
 
 /// The acceptance of a plan's terms and conditions.

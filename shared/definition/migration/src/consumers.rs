@@ -14,6 +14,9 @@ pub struct ApplicationBody {
     pub client_id: String,
     /// PEM.
     pub client_certificate: String,
+    /// Unix milliseconds.
+    pub created_ms: Option<u64>,
+    pub is_archived: bool,
 }
 
 /// A subscription. Times are Unix milliseconds.
@@ -23,6 +26,7 @@ pub struct SubscriptionBody {
     pub plan_id: String,
     pub application_id: String,
     pub state: SubscriptionState,
+    pub created_ms: Option<u64>,
     pub starting_ms: Option<u64>,
     pub ending_ms: Option<u64>,
     pub metadata: BTreeMap<String, String>,

@@ -14,7 +14,10 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{PutMemberRequest, RemoveMemberRequest, TransferOwnershipRequest};
 use tidegate_state::{Collection as _, EnvironmentId, StateReader, level, query};
 
-use super::names::{self, grantable_role};
+use super::{
+    former_ids::resolve_former_id,
+    names::{self, grantable_role},
+};
 
 /// The response is the membership.
 pub(super) fn put(
@@ -23,7 +26,7 @@ pub(super) fn put(
     request: &PutMemberRequest,
 ) -> Result<PreparedWrite, AdminError> {
     let target = names::target(state, principal, request.target.as_ref())?;
-    let member = names::member(request.member.as_ref())?;
+    let member = resolve_former_id(state, names::member(request.member.as_ref())?)?;
     let roles = roles_in(state, &target, &member, &request.roles)?;
     let after = granted(principal, &target, member, roles)?;
     let before = Membership::get(state, &target, &after.member)?;
@@ -69,7 +72,7 @@ pub(super) fn remove(
     request: &RemoveMemberRequest,
 ) -> Result<PreparedWrite, AdminError> {
     let target = names::target(state, principal, request.target.as_ref())?;
-    let member = names::member(request.member.as_ref())?;
+    let member = resolve_former_id(state, names::member(request.member.as_ref())?)?;
     let Some((before, revision)) = Membership::get(state, &target, &member)? else {
         principal.require_change(
             Some(&Membership::new(
@@ -110,7 +113,7 @@ pub(super) fn transfer(
         state,
         principal,
         &target,
-        names::member(request.member.as_ref())?,
+        resolve_former_id(state, names::member(request.member.as_ref())?)?,
     )?;
     principal.require_change(None, Some(&after))?;
     let mut write = PreparedWrite::default();

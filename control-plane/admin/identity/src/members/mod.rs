@@ -2,6 +2,7 @@
 
 mod changes;
 mod declare;
+mod former_ids;
 mod names;
 mod rights;
 mod service;
@@ -11,6 +12,7 @@ mod tests;
 pub use self::{
     changes::{delete, granted, ownership, store},
     declare::{Declared, declare, line},
+    former_ids::{former_id_key, resolve_former_id},
     names::{grantable_role, groups_of, render_member, render_owner},
     rights::MembershipRules,
     service::{MemberService, require_listable},

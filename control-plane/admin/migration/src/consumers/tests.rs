@@ -3,6 +3,7 @@ use tidegate_control_admin_core::{
     lookup,
     testing::{ENV, SHOP, draft},
 };
+use tidegate_control_admin_subscriptions::applications::render;
 use tidegate_migration_item::{
     ApplicationBody, Body, Item, ItemKey, ItemKind, KeyBody, Secret, SubscriptionBody,
     SubscriptionState as State,
@@ -236,4 +237,25 @@ fn only_a_migrated_client_id_is_withdrawn() {
         fixture.restrict(&Applications, &application("app", "changed"));
         assert_eq!(read(&fixture).client_id, expected);
     }
+}
+
+#[test]
+fn creation_times_and_the_archived_status_move() {
+    let mut fixture = fixture();
+    let body = ApplicationBody {
+        created_ms: Some(5),
+        is_archived: true,
+        ..ApplicationBody::default()
+    };
+    fixture.put(
+        &Applications,
+        &item(ItemKind::Application, "old", Body::Application(body)),
+    );
+    let shown = render(&lookup::application(&fixture.cluster.state, ENV, "old").unwrap());
+    assert_eq!((shown.created_ms, shown.is_archived), (5, true));
+    migrate(
+        &mut fixture,
+        &subscription("s", |it| it.created_ms = Some(7)),
+    );
+    assert_eq!(stored(&fixture, "s").original_created_ms, Some(7));
 }

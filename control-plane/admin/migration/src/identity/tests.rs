@@ -1,6 +1,7 @@
 use serde_json::{Value, json};
-use tidegate_control_access::{ENVIRONMENTS, ROLES, USERS, User, role};
+use tidegate_control_access::{ENVIRONMENTS, Member, ROLES, USERS, User, role};
 use tidegate_control_admin_core::{environment_settings::EnvironmentSettings, testing::ENV};
+use tidegate_control_admin_identity::members::resolve_former_id;
 use tidegate_migration_item::{
     Body, EnvironmentBody, Item, ItemKey, ItemKind, RoleBody, UserBody, UserLink,
 };
@@ -158,4 +159,20 @@ fn an_edited_tag_loses_only_the_groups_that_gravitee_withdraws() {
     fixture.restrict(&Environments, &changed);
     fixture.put(&Environments, &changed);
     assert_eq!(settings(&fixture), json!([false, {"dmz": ["a", "c"]}]));
+}
+
+#[test]
+fn the_id_in_gravitee_names_a_migrated_user() {
+    let (mut fixture, mut kim) = (Fixture::default(), linked("kim", false));
+    kim.key = ItemKey::new(ItemKind::User, "0B6F");
+    fixture.put(&Users, &kim);
+    for (given, name) in [("0b6f", "kim"), ("kim", "kim"), ("0b6", "0b6")] {
+        let given = Member::User(UserId::unchecked(given));
+        assert_eq!(
+            resolve_former_id(&fixture.cluster.state, given)
+                .unwrap()
+                .name(),
+            name
+        );
+    }
 }

@@ -107,6 +107,7 @@ impl Declarative for ApplicationType {
             client_certificate: restore_pem_lines(
                 document.client_certificate.as_deref().unwrap_or_default(),
             ),
+            ..stored.cloned().unwrap_or_default()
         };
         validate(&record)?;
         Ok(Prepared {

@@ -1,5 +1,7 @@
 //! The index that searches for applications read.
 
+use std::collections::BTreeSet;
+
 use tidegate_control_admin_core::AdminError;
 use tidegate_state::{
     ApplicationId, EnvironmentId, ResourceKind, StateReader,
@@ -7,9 +9,12 @@ use tidegate_state::{
     query,
 };
 
-/// Applications by their name in lower case.
+/// Applications by their name in lower case, and the IDs of the archived ones.
 #[derive(Clone, Default)]
-pub(super) struct NameIndex(pub(super) InvertedIndex<String>);
+pub(super) struct NameIndex {
+    pub(super) names: InvertedIndex<String>,
+    pub(super) archived: BTreeSet<String>,
+}
 
 impl DerivedIndex for NameIndex {
     type Scope = EnvironmentId;
@@ -26,7 +31,11 @@ impl DerivedIndex for NameIndex {
         id: &str,
     ) -> Result<(), AdminError> {
         let stored = query::application(state, environment, &ApplicationId::unchecked(id))?;
-        self.0
+        match stored.as_ref().is_some_and(|it| it.value.is_archived) {
+            true => self.archived.insert(id.to_owned()),
+            false => self.archived.remove(id),
+        };
+        self.names
             .set(id, stored.map(|it| it.value.name.to_lowercase()));
         Ok(())
     }

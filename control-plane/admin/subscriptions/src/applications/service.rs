@@ -53,6 +53,7 @@ impl application_service_server::ApplicationService for ApplicationService {
             description: body.description,
             client_id: body.client_id,
             client_certificate: restore_pem_lines(&body.client_certificate),
+            ..ApplicationRecord::default()
         };
         validate(&record)?;
         let named = ResourceRef::parse(&environment, ApplicationType, &record.id)?;
@@ -196,6 +197,8 @@ fn updated(
         description: request.description.clone(),
         client_id: request.client_id.clone(),
         client_certificate: restore_pem_lines(&request.client_certificate),
+        original_created_ms: stored.original_created_ms,
+        is_archived: false,
     };
     validate(&record)?;
     Ok(record)
@@ -213,14 +216,15 @@ fn search(
     let visible = principal.visible_applications(environment, Permission::Definition)?;
     let index = NameIndex::of(state, environment)?;
     let named = index
-        .0
+        .names
         .by_key()
         .iter()
         .filter(|(name, _)| name.contains(&needle));
     let found = Vec::from_iter(
         named
             .flat_map(|(_, ids)| ids)
-            .filter(|id| visible.contains(id)),
+            .filter(|id| visible.contains(id))
+            .filter(|id| !request.excludes_archived || !index.archived.contains(*id)),
     );
     let (found, total_size) = paging::by_offset(found, request.skip, request.page_size);
     let applications = found
@@ -244,7 +248,8 @@ pub fn render(application: &Resource<ApplicationRecord>) -> Application {
         client_id: record.client_id.clone(),
         client_certificate: record.client_certificate.clone(),
         etag: ApplicationType.etag(record),
-        created_ms: application.created_ms,
+        is_archived: record.is_archived,
+        created_ms: record.original_created_ms.unwrap_or(application.created_ms),
         updated_ms: application.updated_ms,
     }
 }

@@ -101,6 +101,7 @@ impl NewSubscription {
             object_hash: Bytes::new(),
             webhook: self.webhook.clone(),
             accepted_terms: None,
+            original_created_ms: None,
         }
     }
 }
@@ -290,7 +291,11 @@ impl Creation<'_> {
                 );
                 put(&mut write, environment, record, &found.value)?;
             }
-            bump_revision(&mut write, environment, found.value);
+            let active = ApplicationRecord {
+                is_archived: false,
+                ..found.value
+            };
+            bump_revision(&mut write, environment, active);
         }
         Ok(write)
     }

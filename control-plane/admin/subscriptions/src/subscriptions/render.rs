@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_admin_core::{
-    AdminError, DraftSummary, api_key, definition::PlanStage, etag, lookup, mint,
+    AdminError, DraftSummary, PlanSummary, api_key, definition::PlanStage, etag, lookup, mint,
 };
 use tidegate_proto::admin::v1::{
     ApiKey, CreateSubscriptionResponse, PageRevision, Subscription,
@@ -29,7 +29,7 @@ pub(super) struct Names<'a> {
 struct ApiNames {
     name: String,
     /// By plan ID.
-    plans: BTreeMap<PlanId, String>,
+    plans: BTreeMap<PlanId, PlanSummary>,
     /// The closed plans that edges do not serve.
     closed_plans: BTreeSet<PlanId>,
 }
@@ -50,7 +50,10 @@ impl ApiNames {
         }
         Ok(Self {
             name: api.name,
-            plans: plans.into_iter().map(|plan| (plan.id, plan.name)).collect(),
+            plans: plans
+                .into_iter()
+                .map(|plan| (plan.id.clone(), plan))
+                .collect(),
             closed_plans,
         })
     }
@@ -103,11 +106,14 @@ pub(super) fn subscription(
         starting_ms: record.starting_ms.unwrap_or_default(),
         ending_ms: record.ending_ms.unwrap_or_default(),
         etag: etag::of_subscription(record),
-        created_ms: subscription.created_ms,
+        created_ms: record
+            .original_created_ms
+            .unwrap_or(subscription.created_ms),
         updated_ms: subscription.updated_ms,
         metadata: record.metadata.clone().into_iter().collect(),
         api_name: api.map(|api| api.name.clone()).unwrap_or_default(),
-        plan_name: plan.cloned().unwrap_or_default(),
+        plan_name: plan.map(|it| it.name.clone()).unwrap_or_default(),
+        plan_security: plan.map(|it| it.security.clone()).unwrap_or_default(),
         plan_is_closed: record.status().is_open()
             && api.is_some_and(|api| api.closed_plans.contains(&record.plan_id)),
         application_name: application.cloned().unwrap_or_default(),

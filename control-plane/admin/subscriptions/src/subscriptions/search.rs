@@ -43,7 +43,11 @@ pub(super) fn search(
         |after| query::subscriptions_of_api(state, environment, &api_id, after, PAGE),
         |subscription| {
             if matches(&subscription.value) {
-                found.push((Reverse(subscription.created_ms), subscription.value.id));
+                let created_ms = subscription
+                    .value
+                    .original_created_ms
+                    .unwrap_or(subscription.created_ms);
+                found.push((Reverse(created_ms), subscription.value.id));
             }
         },
     )?;

@@ -15,7 +15,7 @@ use super::group::{KIND, OfGroup, SharedPolicyGroup, find};
 use crate::{
     automation::check_deletion,
     caller::Caller,
-    input::{Input, Nothing, RequestPart, parse_document},
+    input::{Input, Nothing, RequestPart, parse_document, reject_unknown},
     operation::{Operation, Operations},
     response::{Accepted, Created, Found, NoContent, internal},
     routes::apis::apply_documents,
@@ -68,6 +68,7 @@ pub(super) fn operations() -> Operations {
 }
 
 /// The editable fields of a group. A new one needs `name`, `apiType` and `phase`. An update keeps the fields that are absent.
+/// An unknown field is rejected.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
@@ -81,7 +82,20 @@ struct SharedPolicyGroupDefinition {
     /// Such as `REQUEST`. It cannot change.
     phase: Option<String>,
     steps: Option<Vec<Map<String, Value>>>,
+    #[serde(flatten)]
+    other: Map<String, Value>,
 }
+
+/// The fields of a response, here or in Gravitee, that a client may send back.
+const READ_ONLY: &[&str] = &[
+    "id",
+    "version",
+    "lifecycleState",
+    "deployedAt",
+    "createdAt",
+    "updatedAt",
+    "originContext",
+];
 
 impl RequestPart for SharedPolicyGroupDefinition {}
 
@@ -121,7 +135,9 @@ async fn store(
     mut document: Value,
     changes: &SharedPolicyGroupDefinition,
 ) -> Result<SharedPolicyGroup, Problem> {
-    if let (Value::Object(fields), Value::Object(changes)) = (&mut document, json!(changes)) {
+    reject_unknown("", &changes.other, READ_ONLY)?;
+    if let (Value::Object(fields), Value::Object(mut changes)) = (&mut document, json!(changes)) {
+        changes.retain(|name, _| !READ_ONLY.contains(&name.as_str()));
         fields.extend(changes);
     }
     // The etag of an `ApplyRequest` is for APIs only.

@@ -8,7 +8,7 @@ use tidegate_wire::problem::Problem;
 
 use super::members::Team;
 use crate::{
-    input::{RequestPart, invalid_field},
+    input::{RequestPart, invalid_field, reject_unknown},
     response::Entity,
 };
 
@@ -18,7 +18,7 @@ pub(super) struct Application {
     id: String,
     name: String,
     description: String,
-    /// Always `ACTIVE`.
+    /// `ACTIVE`, or `ARCHIVED` if it was migrated in that state.
     status: &'static str,
     /// Always `SIMPLE`.
     r#type: &'static str,
@@ -49,17 +49,24 @@ impl Application {
             id: found.id,
             name: found.name,
             description: found.description,
-            status: "ACTIVE",
+            status: if found.is_archived {
+                "ARCHIVED"
+            } else {
+                "ACTIVE"
+            },
             r#type: "SIMPLE",
             api_key_mode: KeyMode::Exclusive,
             settings: Settings {
                 app: Some(AppSettings {
                     client_id: unless_empty(found.client_id),
+                    other: Map::new(),
                 }),
                 tls: unless_empty(found.client_certificate).map(|pem| TlsSettings {
                     client_certificate: Some(pem),
+                    other: Map::new(),
                 }),
                 oauth: None,
+                other: Map::new(),
             },
             team,
             created_at: found.created_ms,
@@ -90,7 +97,7 @@ impl KeyMode {
     }
 }
 
-/// How edges identify an application.
+/// How edges identify an application. An unknown field is rejected.
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
 struct Settings {
@@ -98,29 +105,38 @@ struct Settings {
     tls: Option<TlsSettings>,
     /// Dynamic client registration, which is rejected.
     oauth: Option<Map<String, Value>>,
+    #[serde(flatten)]
+    other: Map<String, Value>,
 }
 
 #[serde_with::skip_serializing_none]
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 struct AppSettings {
     /// For plans with JSON web tokens or OAuth2.
+    #[serde(alias = "clientId")]
     client_id: Option<String>,
+    #[serde(flatten)]
+    other: Map<String, Value>,
 }
 
 #[derive(Debug, Deserialize, Serialize, JsonSchema)]
 struct TlsSettings {
     /// PEM. An empty text removes the certificate.
+    #[serde(alias = "clientCertificate")]
     client_certificate: Option<String>,
+    #[serde(flatten)]
+    other: Map<String, Value>,
 }
 
 /// The editable fields of an application. An update keeps those that are absent.
 #[derive(Debug, Deserialize, JsonSchema)]
 pub(super) struct Definition {
-    name: String,
+    /// Required for a new application.
+    name: Option<String>,
     description: Option<String>,
     settings: Option<Settings>,
     /// The older form of `settings.app.client_id`.
-    #[serde(rename = "clientId")]
+    #[serde(rename = "clientId", alias = "client_id")]
     client_id: Option<String>,
     api_key_mode: Option<KeyMode>,
     /// The names of the groups that are members. A new one gets the role `USER`.
@@ -134,7 +150,19 @@ impl Definition {
     /// Returns `stored` with these fields.
     pub(super) fn over(self, stored: proto::Application) -> Result<proto::Application, Problem> {
         KeyMode::check(self.api_key_mode.as_ref(), "api_key_mode")?;
-        let Settings { app, tls, oauth } = self.settings.unwrap_or_default();
+        let Settings {
+            app,
+            tls,
+            oauth,
+            other,
+        } = self.settings.unwrap_or_default();
+        reject_unknown("settings", &other, &[])?;
+        if let Some(app) = &app {
+            reject_unknown("settings.app", &app.other, &["type"])?;
+        }
+        if let Some(tls) = &tls {
+            reject_unknown("settings.tls", &tls.other, &[])?;
+        }
         if oauth.is_some() {
             let message = "dynamic client registration is not supported: register the client, and set settings.app.client_id";
             return Err(invalid_field("settings.oauth", message));
@@ -142,7 +170,7 @@ impl Definition {
         let client_id = app.map(|app| app.client_id.unwrap_or_default());
         let certificate = tls.and_then(|tls| tls.client_certificate);
         Ok(proto::Application {
-            name: self.name,
+            name: self.name.unwrap_or(stored.name),
             description: self.description.unwrap_or(stored.description),
             client_id: client_id.or(self.client_id).unwrap_or(stored.client_id),
             client_certificate: certificate.unwrap_or(stored.client_certificate),
@@ -173,6 +201,10 @@ mod tests {
             (json!({"name": "a", "settings": null}), ["old", "pem"]),
             (json!({"name": "a", "clientId": "new"}), ["new", "pem"]),
             (
+                json!({"settings": {"app": {"clientId": "new", "type": "web"}}}),
+                ["new", "pem"],
+            ),
+            (
                 json!({"name": "a", "settings": {"app": {}, "tls": {}}}),
                 ["", "pem"],
             ),
@@ -189,5 +221,7 @@ mod tests {
     fn unsupported_settings_are_rejected() {
         assert!(updated(&json!({"name": "a", "api_key_mode": "SHARED"})).is_err());
         assert!(updated(&json!({"name": "a", "settings": {"oauth": {}}})).is_err());
+        assert!(updated(&json!({"settings": {"app": {"client": "new"}}})).is_err());
+        assert!(updated(&json!({"settings": {"client_id": "new"}})).is_err());
     }
 }

@@ -48,7 +48,7 @@ struct Filter {
     /// The name of a group that is a member.
     #[serde(default)]
     group: String,
-    /// `ACTIVE`, or `ARCHIVED`, which matches nothing.
+    /// `ACTIVE`, which is the default, or `ARCHIVED`.
     #[serde(default)]
     status: String,
     /// `OWNER` leaves out `owner` and `groups`, which makes a long list much faster.
@@ -104,6 +104,7 @@ async fn list_page(
             query: filter.query.clone(),
             skip: paging.skip(),
             page_size: paging.size(),
+            excludes_archived: true,
         };
         let found = caller
             .applications()
@@ -135,7 +136,7 @@ impl Filter {
             page_token: String::new(),
         };
         let (mut found, needle) = (Vec::<proto::Application>::new(), self.query.to_lowercase());
-        let mut has_more = self.wants_active()?;
+        let (wants_active, mut has_more) = (self.wants_active()?, true);
         while has_more {
             let page = caller
                 .applications()
@@ -143,7 +144,8 @@ impl Filter {
                 .await?
                 .into_inner();
             for application in page.applications {
-                if application.name.to_lowercase().contains(&needle)
+                if application.is_archived != wants_active
+                    && application.name.to_lowercase().contains(&needle)
                     && (self.ids.is_empty() || self.ids.contains(&application.id))
                     && (self.group.is_empty()
                         || Team::read(caller, &application.id)

@@ -25,6 +25,8 @@ pub(super) struct Subscription<R> {
     plan: R,
     application: R,
     status: Status,
+    /// The plan's security type, such as `API_KEY`.
+    security: Option<String>,
     #[serde(rename = "consumerStatus")]
     consumer_status: ConsumerStatus,
     metadata: BTreeMap<String, String>,
@@ -64,6 +66,8 @@ impl<R> Subscription<R> {
             plan: named(found.plan_id, found.plan_name),
             application: named(found.application_id, found.application_name),
             status,
+            security: Some(found.plan_security.to_uppercase().replace('-', "_"))
+                .filter(|it| !it.is_empty()),
             consumer_status,
             metadata: found.metadata.into_iter().collect(),
             configuration,

@@ -143,6 +143,9 @@ struct Filter {
     /// Not supported.
     #[serde(default)]
     security_types: String,
+    /// Only `security`, which every response has.
+    #[serde(default)]
+    expand: Vec<String>,
 }
 
 impl RequestPart for Filter {}
@@ -158,6 +161,14 @@ async fn list(
             "",
             "the filters api_key and security_types are not supported: filter by plan",
         ));
+    }
+    if filter
+        .expand
+        .iter()
+        .any(|it| !it.eq_ignore_ascii_case("security"))
+    {
+        let message = "expected only security: a key is shown once, when it is created or renewed";
+        return Err(invalid_field("expand", message));
     }
     let mut found = all(&caller, input.path.application_id).await?;
     let statuses = filter.status.as_deref().unwrap_or(&[Status::Accepted]);

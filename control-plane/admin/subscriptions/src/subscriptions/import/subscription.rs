@@ -52,6 +52,7 @@ impl Import<'_> {
             api_id: api.value.id.clone(),
             plan_id: PlanId::unchecked(&body.plan_id),
             application_id: application.value.id.clone(),
+            original_created_ms: body.created_ms,
             starting_ms: body.starting_ms,
             ending_ms: body.ending_ms,
             metadata: body.metadata.clone(),
@@ -174,6 +175,17 @@ pub fn withdraw(
         restrict_status(record, limit);
         Ok(())
     })
+}
+
+/// Prepares accepting a subscription again, if it is paused.
+pub fn resume(state: &dyn StateReader, environment: &EnvironmentId, id: &str) -> Result<PreparedWrite, AdminError> {
+let stored = lookup::subscription(state, environment, id)?;
+change(state, environment, &stored, |record| {
+if record.status() == Status::Paused {
+record.set_status(Status::Accepted);
+}
+Ok(())
+})
 }
 
 /// Returns the fields that both a person and an import can change, with a webhook's credentials in clear.
