@@ -55,6 +55,8 @@ pub struct Output {
     pub items: Vec<Item>,
     /// The findings of all objects.
     pub findings: Vec<Finding>,
+    /// Whether the encryption secret has decrypted a property.
+    pub is_secret_verified: bool,
 }
 
 impl Output {

@@ -120,7 +120,7 @@ impl Report {
         };
         let key = ItemKey::new(unread.kind, id);
         let message = format!(
-            "{}; what was not read stays as it is here, so run the command again",
+            "{}; what was not read stays as it is here, and may give access that Gravitee has withdrawn: look for the cause in Gravitee's log, and run again",
             unread.reason
         );
         let entry = self.entry(&key);

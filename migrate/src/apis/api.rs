@@ -11,11 +11,11 @@ use tidegate_model::deployed_part::is_served;
 use super::{
     assets,
     categories::Categories,
-    definition,
+    contents, definition,
     dependencies::Dependencies,
     findings::Findings,
     json::{copy, list, remove, set},
-    pages, plans, properties, versions,
+    listeners, pages, plans, properties, versions,
 };
 use crate::{
     identity::Directory,
@@ -70,6 +70,7 @@ pub(crate) fn translate(
             body,
         });
     }
+    listeners::resolve(out);
 }
 
 struct Translator<'a> {
@@ -99,6 +100,7 @@ impl Translator<'_> {
                 "private"
             },
         );
+        contents::fit(&mut draft, findings);
         let mut contents = json!({});
         copy(&draft, &mut contents, |field| {
             CONTENT_FIELDS.contains(&field)
@@ -111,7 +113,7 @@ impl Translator<'_> {
                 definition::check(document, &self.dependencies, findings)
             })?;
         match &deployed {
-            Deployed::Draft => self.dependencies.require(&draft, findings),
+            Deployed::Draft | Deployed::Unknown => self.dependencies.require(&draft, findings),
             Deployed::Earlier(earlier) => self.dependencies.require(&earlier.0, findings),
             _ => {}
         }
@@ -119,6 +121,7 @@ impl Translator<'_> {
         Some(ApiBody {
             draft: Secret(draft),
             deployed,
+            deployed_ms: api.deployed_ms,
             exposure,
         })
     }
@@ -167,7 +170,7 @@ impl Translator<'_> {
             // Events can be purged, and gateways that read Kubernetes resources need none.
             None if is_in_sync => draft.clone(),
             None => {
-                let message = "it stays stopped, because Gravitee has no record of the version that runs: deploy it in Gravitee, and run again";
+                let message = "Gravitee has no record of the version that runs, so it runs here only if an earlier run has brought that version: deploy it in Gravitee, and run again";
                 findings.needs_work("deployment-unknown", "", message);
                 return Deployed::Unknown;
             }

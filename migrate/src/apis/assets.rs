@@ -81,7 +81,7 @@ fn dictionary(source: &Dictionary, names: &mut Names, out: &mut Output) -> Depen
     };
 
     let deployed = if is_dynamic && state.state.eq_ignore_ascii_case("started") {
-        let message = "it is empty until a node has fetched its entries: check that the nodes can reach its URL";
+        let message = "its entries do not move, because the nodes fetch them: check that they can reach its URL";
         out.differs(&key, "dictionary-fetched", "provider", message);
         Deployed::Draft
     } else if state.deployed_ms.is_some() && source.undeployed_ms >= state.deployed_ms {

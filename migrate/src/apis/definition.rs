@@ -4,7 +4,8 @@ use serde_json::Value;
 use tidegate_migration_item::CONTENT_FIELDS;
 use tidegate_model::{
     Api, NoticeCode, SourceDocument, Violation,
-    deployed_part::{deployed_part, is_management_field, map_to_draft},
+    api::PlanStatus,
+    deployed_part::{deployed_part, is_management_field, is_served, map_to_draft},
     document::recognise,
     is_same_label,
     validate::operator_templates,
@@ -13,7 +14,7 @@ use tidegate_model::{
 use super::{
     dependencies::Dependencies,
     findings::Findings,
-    json::{copy, list_mut, remove, sort, text},
+    json::{copy, list, list_mut, remove, retain, sort, text},
     versions::{self, Checked, Version},
 };
 
@@ -72,11 +73,17 @@ pub(super) fn complete(deployed: &mut Value, draft: &Value) {
 
 /// Runs the checks that a node runs when it stores and deploys a definition.
 pub(super) fn check(
-    document: Value,
+    mut document: Value,
     dependencies: &Dependencies,
     findings: &mut Findings<'_>,
 ) -> Checked {
-    let checked = tidegate_check::check(&document, &[]);
+    let mut checked = tidegate_check::check(&document, &[]);
+    // Some checks run only once others have passed.
+    while !checked.violations.is_empty()
+        && remove_invalid_staging_plans(&mut document, &checked.violations, findings)
+    {
+        checked = tidegate_check::check(&document, &[]);
+    }
     if !checked.violations.is_empty() {
         return Err(checked.violations);
     }
@@ -95,5 +102,41 @@ pub(super) fn check(
     // Gravitee serves no API without a plan either, so that needs no work.
     blockers.retain(|violation| violation.path != "plans");
     let blockers = map_to_draft(&document, blockers);
+    for (position, plan) in list(&document, "plans").iter().enumerate() {
+        checked
+            .notices
+            .retain(|notice| is_served(plan) || !is_in_plan(&notice.path, position));
+    }
     Ok(Version::new(document, blockers, &checked.notices))
+}
+
+/// Removes the invalid plans that no gateway serves yet, so that their API still moves. Returns whether there were any.
+fn remove_invalid_staging_plans(
+    document: &mut Value,
+    violations: &[Violation],
+    findings: &mut Findings<'_>,
+) -> bool {
+    let count = list(document, "plans").len();
+    retain(document, "plans", |position, plan| {
+        if text(plan, "status") != PlanStatus::Staging.as_str() {
+            return true;
+        }
+        let own = Vec::from_iter(
+            violations
+                .iter()
+                .filter(|it| is_in_plan(&it.path, position))
+                .cloned(),
+        );
+        let consequence = format!(
+            "the undeployed plan {:?} does not move until this is corrected in Gravitee",
+            text(plan, "name")
+        );
+        findings.violations("plan-left-out", &consequence, &own);
+        own.is_empty()
+    });
+    list(document, "plans").len() < count
+}
+
+fn is_in_plan(path: &str, position: usize) -> bool {
+    path.starts_with(&format!("plans[{position}]"))
 }

@@ -3,15 +3,21 @@
 use std::collections::BTreeMap;
 
 use serde_json::Value;
-use tidegate_check::{DictionaryPath, DictionaryRead, SharedFlows, Verdict, check_expanded};
-use tidegate_migration_item::{ItemKey, ItemKind};
-use tidegate_model::{Api, Asset, asset::SharedPolicyGroup, deployed_part::deployed_part};
+use tidegate_check::{
+    DictionaryPath, DictionaryRead, SharedFlows, Verdict, check_expanded, dictionary_reads,
+};
+use tidegate_migration_item::{ItemKey, ItemKind, WAITS_FOR_ASSET};
+use tidegate_model::{
+    Api, Asset, NoticeCode,
+    asset::{DictionarySource, SharedPolicyGroup},
+    deployed_part::deployed_part,
+};
 
 use super::findings::Findings;
 use crate::source::Unread;
 
-/// The code of the finding that an API needs an asset which cannot move. It is void once the asset is repaired here.
-pub(crate) const WAITS_FOR_ASSET: &str = "waits-for-asset";
+/// The code of the finding that a step names a shared policy group which Gravitee does not run.
+pub(crate) const MISSING_GROUP: &str = "missing-shared-group";
 
 /// An asset, as APIs see it.
 pub(super) struct Dependency {
@@ -40,7 +46,7 @@ impl Dependency {
         findings.needs.insert(self.key.clone());
         if self.asset.is_none() {
             let message = format!(
-                "it stays stopped until the {} {:?} is deployed here: see to that first, and run again",
+                "it runs only while the {} {:?} runs here as in Gravitee: see to that first, and run again",
                 self.key.kind, self.name
             );
             findings.needs_work(WAITS_FOR_ASSET, path, &message);
@@ -55,6 +61,7 @@ pub(super) struct Dependencies {
     /// Their keys are unknown.
     unread_dictionaries: Vec<Dependency>,
     groups: BTreeMap<String, Dependency>,
+    has_unread_groups: bool,
     deployed_groups: BTreeMap<String, SharedPolicyGroup>,
     organization: Option<Dependency>,
 }
@@ -69,6 +76,7 @@ impl Dependencies {
             match one.kind {
                 ItemKind::Dictionary => all.unread_dictionaries.push(dependency()),
                 ItemKind::Organization => all.organization = Some(dependency()),
+                ItemKind::SharedPolicyGroup => all.has_unread_groups = true,
                 _ => {}
             }
         }
@@ -136,17 +144,49 @@ impl Dependencies {
             if let Some(group) = self.groups.get(reference).filter(|group| group.is_running) {
                 group.require(&path, findings);
                 reads.extend(&group.reads);
-            } else {
+            } else if self.has_unread_groups && !self.groups.contains_key(reference) {
                 let message = format!(
-                    "no deployed version of the shared policy group {reference:?} was read. Gravitee skips such a step, but here the API cannot run: deploy the group or remove the step"
+                    "it needs the shared policy group {reference:?}, which was not read: run again"
                 );
                 findings.needs_work(WAITS_FOR_ASSET, &path, &message);
+            } else {
+                let name = self
+                    .groups
+                    .get(reference)
+                    .map_or(reference, |group| group.name.as_str());
+                let message = format!(
+                    "Gravitee skips this step, because the shared policy group {name:?} is deleted or not deployed. Here the step still runs if the group has moved earlier, and otherwise the API is a stopped draft: deploy the group or remove the step"
+                );
+                findings.needs_work(MISSING_GROUP, &path, &message);
             }
         }
+        self.report_missing_entries(deployed, findings);
         reads.sort();
         reads.dedup();
         for read in reads {
             self.require_dictionaries(read, findings);
+        }
+    }
+
+    fn report_missing_entries(&self, deployed: &Value, findings: &mut Findings<'_>) {
+        for (read, path) in dictionary_reads(deployed) {
+            let found = self
+                .dictionaries
+                .iter()
+                .find(|([key], one)| one.is_running && key.dictionary == read.dictionary);
+            let is_missing = match (found.map(|(_, one)| &one.asset), &read.entry) {
+                (None, _) => self.unread_dictionaries.is_empty(),
+                (Some(Some(Asset::Dictionary(dictionary))), Some(entry)) => {
+                    matches!(&dictionary.source, DictionarySource::Manual(all) if !all.contains_key(entry))
+                }
+                _ => false,
+            };
+            if is_missing {
+                let message = format!(
+                    "{read} is not deployed in Gravitee, so the expression may fail: deploy it, or correct the expression"
+                );
+                findings.differs(NoticeCode::MissingDictionary.as_str(), &path, &message);
+            }
         }
     }
 

@@ -60,13 +60,19 @@ impl<'a> Findings<'a> {
     /// Reports the notices that describe a difference. The others are advice, which holds in Gravitee too.
     pub(super) fn notices(&mut self, notices: &[Notice]) {
         for notice in notices.iter().filter(|notice| is_difference(notice.code)) {
-            let message = format!(
-                "{}. {}",
-                notice.message.trim_end_matches('.'),
-                notice.remedy
-            );
+            let remedy = match notice.code {
+                // Its own remedy is about a file.
+                NoticeCode::Converted => "Check that the behaviour suits the API.",
+                _ => notice.remedy.as_str(),
+            };
+            let message = format!("{}. {remedy}", notice.message.trim_end_matches('.'));
             self.differs(notice.code.as_str(), &notice.path, &message);
         }
+    }
+
+    /// Records that the encryption secret has decrypted a property.
+    pub(super) fn verify_secret(&mut self) {
+        self.out.is_secret_verified = true;
     }
 
     fn is_new(&mut self, path: &str, message: &str) -> bool {
@@ -84,7 +90,6 @@ fn is_difference(code: NoticeCode) -> bool {
             | NoticeCode::MisplacedStep
             | NoticeCode::NoEffect
             | NoticeCode::OptionalBlacklist
-            | NoticeCode::PageLeftOut
             | NoticeCode::UnknownField
             | NoticeCode::UnknownProperty
             | NoticeCode::UnknownVariable

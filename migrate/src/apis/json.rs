@@ -45,6 +45,21 @@ pub(super) fn remove(object: &mut Value, names: &[&str]) {
     }
 }
 
+/// Keeps the selected entries of a list field. `is_kept` also gets each position.
+pub(super) fn retain(
+    object: &mut Value,
+    field: &str,
+    mut is_kept: impl FnMut(usize, &Value) -> bool,
+) {
+    if let Some(Value::Array(entries)) = object.get_mut(field) {
+        let mut count = 0;
+        entries.retain(|entry| {
+            count += 1;
+            is_kept(count - 1, entry)
+        });
+    }
+}
+
 /// Sorts a list field by a text field of its entries.
 pub(super) fn sort(object: &mut Value, field: &str, by: &str) {
     list_mut(object, field).sort_by(|one, other| text(one, by).cmp(text(other, by)));

@@ -5,10 +5,12 @@
 mod api;
 mod assets;
 mod categories;
+mod contents;
 mod definition;
 mod dependencies;
 mod findings;
 mod json;
+mod listeners;
 mod pages;
 mod plans;
 mod properties;
@@ -17,5 +19,5 @@ mod tests;
 mod versions;
 
 pub(crate) use self::{
-    api::translate, dependencies::WAITS_FOR_ASSET, properties::ENCRYPTED_PROPERTY,
+    api::translate, dependencies::MISSING_GROUP, properties::ENCRYPTED_PROPERTY,
 };

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use tidegate_migration_item::{PageExposure, PageRule};
-use tidegate_model::{lenient::Lenient as _, lenient_structs, page::from_gravitee};
+use tidegate_model::{lenient::Lenient as _, lenient_structs};
 
 use super::{
     findings::Findings,
@@ -80,7 +80,6 @@ pub(super) fn map(
         write(page, &access);
         exposure.insert(id, access);
     }
-    findings.notices(&from_gravitee(text(draft, "name"), list(draft, "pages")).1);
     exposure
 }
 

@@ -41,6 +41,7 @@ pub(super) fn decrypt(
             findings.needs_work(ENCRYPTED_PROPERTY, "properties", &message);
             continue;
         };
+        findings.verify_secret();
         set(property, "value", value);
         set(property, "encrypted", false);
         set(property, "encryptable", true);

@@ -1,7 +1,9 @@
 use serde_json::{Value, json};
-use tidegate_migration_item::{ApiBody, Body, Deployed, Item, ItemKey, ItemKind, PageRule, Secret};
+use tidegate_migration_item::{
+    ApiBody, Body, Deployed, Item, ItemKey, ItemKind, PageRule, Secret, WAITS_FOR_ASSET,
+};
 
-use super::WAITS_FOR_ASSET;
+use super::MISSING_GROUP;
 use crate::{
     names::Existing,
     output::{Output, Severity},
@@ -295,6 +297,7 @@ fn an_encrypted_property_needs_the_right_secret() {
     };
     for wrong in [None, Some("short"), Some("0123456789abcdef")] {
         let out = translated(wrong);
+        assert!(!out.is_secret_verified);
         assert!(!body(&out).is_active() && work(&out).contains(&"encrypted-property"));
     }
     let out = translated(Some("0123456789abcdef0123456789abcdef"));
@@ -303,6 +306,7 @@ fn an_encrypted_property_needs_the_right_secret() {
         body(&out).draft.0["properties"],
         json!([{"key": "pin", "value": "hunter2", "encrypted": false, "encryptable": true}])
     );
+    assert!(out.is_secret_verified);
     assert!(!format!("{out:?}").contains("hunter2"));
 }
 
@@ -334,6 +338,83 @@ fn a_dictionary_is_deployed_only_with_the_entries_that_run() {
         assert_eq!(
             item(&out, ItemKind::Api).needs.is_empty(),
             expected == Deployed::Nothing
+        );
+    }
+}
+
+#[test]
+fn an_invalid_plan_that_is_not_served_stops_nothing() {
+    let mut next = plan("next", "api-key");
+    next["selectionRule"] = json!("{#a.(}");
+    for (status, state) in [
+        ("STAGING", "DEPLOYED"),
+        ("PUBLISHED", "NEED_REDEPLOY"),
+        ("CLOSED", "DEPLOYED"),
+    ] {
+        let mut source = installation(
+            &with("plans", json!([plan("gold", "api-key"), next])),
+            &definition(),
+        );
+        source.apis[0].plans.push(listed("next", status));
+        source.apis[0].deployment_state = state.to_owned();
+        let out = run(&source);
+        assert!(body(&out).is_active(), "{:?}", out.findings);
+        assert_eq!(work(&out).contains(&"plan-left-out"), status != "CLOSED");
+    }
+}
+
+#[test]
+fn pages_and_files_that_do_not_fit_need_work_and_stop_nothing() {
+    let page = |id: usize| json!({"id": id.to_string(), "name": id.to_string(), "type": "MARKDOWN", "content": "x".repeat(1_000_000 + id * 5500)});
+    let mut pages = Vec::from_iter((0..10).map(page));
+    pages.push(json!({"id": "link", "name": "link", "type": "LINK"}));
+    let mut draft = with("pages", json!(pages));
+    draft["apiMedia"] = json!([{"fileName": "a.pdf", "data": "AAAA".repeat(400_000)}]);
+    let out = run(&installation(&draft, &definition()));
+    assert!(body(&out).is_active());
+    // The file and the last page are too large, and another page exceeds the total.
+    assert_eq!(work(&out), ["page-left-out"; 3]);
+    assert_eq!(body(&out).draft.0["pages"].as_array().unwrap().len(), 8);
+}
+
+#[test]
+fn a_dry_run_finds_missing_groups_dictionaries_and_terms() {
+    let mut document = with(
+        "flows",
+        json!([{"request": [
+            {"policy": "shared-policy-group-policy", "configuration": {"sharedPolicyGroupId": "gone"}},
+            {"policy": "ip-filtering", "configuration": {"blacklistIps": ["{#dictionaries['gone']['ips']}"]}},
+        ]}]),
+    );
+    document["plans"][0]["generalConditions"] = json!("gone");
+    let out = run(&installation(&document, &document));
+    for code in [MISSING_GROUP, "missing-dictionary", "no-terms"] {
+        assert_eq!(
+            out.findings.iter().filter(|it| it.code == code).count(),
+            1,
+            "{code}"
+        );
+    }
+}
+
+#[test]
+fn a_stopped_api_never_takes_the_path_of_one_that_runs() {
+    for (path, expected) in [
+        ("/old", Severity::Differs),
+        ("/shop/old", Severity::NeedsWork),
+    ] {
+        let mut draft = definition();
+        draft["listeners"][0]["paths"][0]["path"] = json!(path);
+        let mut source = installation(&draft, &definition());
+        (source.apis[0].id, source.apis[0].state) = ("old".to_owned(), "STOPPED".to_owned());
+        source
+            .apis
+            .extend(installation(&definition(), &definition()).apis);
+        let out = run(&source);
+        let found = out.findings.iter().filter(|it| it.code == "listener-taken");
+        assert_eq!(
+            Vec::from_iter(found.map(|it| (it.key.id.as_str(), it.severity))),
+            [("old", expected)]
         );
     }
 }

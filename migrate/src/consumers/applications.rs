@@ -129,9 +129,14 @@ fn report_settings(key: &ItemKey, application: &Application, out: &mut Output) {
         );
         out.differs(key, "application-metadata", "metadata", message);
     }
-if application.is_metadata_unread {
-out.differs(key, "application-metadata", "metadata", "its metadata could not be read, and would not move");
-}
+    if application.is_metadata_unread {
+        out.differs(
+            key,
+            "application-metadata",
+            "metadata",
+            "its metadata could not be read, and would not move",
+        );
+    }
     if application.api_key_mode == "SHARED" {
         let message = "the shared key keeps working, but a new subscription or a renewal gets its own key, unless you supply a custom key";
         out.differs(key, "shared-api-key", "api_key_mode", message);

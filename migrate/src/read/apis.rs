@@ -1,7 +1,9 @@
 //! Reads an API with its draft, its deployment, its plans and its members.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
-use tidegate_migration_item::Secret;
+use tidegate_migration_item::{ItemKey, Secret, Withdrawal};
 use url::Url;
 
 use super::{
@@ -25,6 +27,7 @@ responses! {
         visibility: String,
         deployment_state: String,
         created_at: Time,
+        deployed_at: Time,
         primary_owner: Option<Owner>,
         groups: Vec<String>,
     }
@@ -80,6 +83,7 @@ pub(super) async fn api(reader: &Reader<'_>, id: String) -> Fetched<Api> {
         visibility: found.visibility.to_uppercase(),
         deployment_state: found.deployment_state.to_uppercase(),
         created_ms: found.created_at.0,
+        deployed_ms: found.deployed_at.0,
         access: Access {
             owner,
             members: members(client, &v2).await?,
@@ -107,6 +111,22 @@ pub(super) async fn api(reader: &Reader<'_>, id: String) -> Fetched<Api> {
     api.deployed = deployed(client, &v2).await?.map(Secret);
     api.plans = plans(client, &v2).await?;
     Ok(api)
+}
+
+/// Adds the plans of the unread APIs, which can often be listed when an export fails.
+pub(super) async fn with_open_plans(
+    reader: &Reader<'_>,
+    mut withdrawals: BTreeMap<ItemKey, Withdrawal>,
+) -> BTreeMap<ItemKey, Withdrawal> {
+    for (key, withdrawal) in &mut withdrawals {
+        if let Withdrawal::Api(api) = withdrawal
+            && let Ok(all) = plans(&reader.client, &route(&reader.v2, &["apis", &key.id])).await
+        {
+            let open = all.into_iter().filter(|plan| plan.status != "CLOSED");
+            api.open_plans = Some(open.map(|plan| plan.id).collect());
+        }
+    }
+    withdrawals
 }
 
 /// Returns the definition that gateways have received. `deployments/current` would be built from the draft.

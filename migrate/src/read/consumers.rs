@@ -115,8 +115,10 @@ async fn application(reader: &Reader<'_>, id: String) -> Fetched<Application> {
         api_key_mode: found.api_key_mode.to_uppercase(),
         client_id: app.client_id.or(oauth.client_id).unwrap_or_default(),
         client_certificate: tls.client_certificate,
-is_metadata_unread: metadata.is_err(),
-metadata: metadata.unwrap_or_default().into_iter()
+        is_metadata_unread: metadata.is_err(),
+        metadata: metadata
+            .unwrap_or_default()
+            .into_iter()
             .map(|one| (one.key, one.value))
             .collect(),
         created_ms: found.created_at.0,

@@ -57,6 +57,10 @@ impl RequestError {
             Cause::Status(StatusCode::NOT_FOUND) | Cause::NotJson => {
                 "; check the organisation, and that the URL is that of the management API, not of the console"
             }
+            // The TLS library's words for a response without TLS.
+            Cause::Transport(ref cause) if cause.contains("InvalidContentType") => {
+                "; that port does not use TLS, so check the scheme and port of the URL"
+            }
             _ => "",
         }
     }

@@ -60,6 +60,7 @@ pub async fn read(
         requires_review,
         identity_providers,
         environment_id: reader.environment_id.clone(),
+        withdrawals: apis::with_open_plans(&reader, reader.withdrawals.take()).await,
         unread: reader.unread.take(),
     };
     reader.client.check_available()?;
@@ -97,5 +98,6 @@ async fn connect<'a>(
         concurrency: options.concurrency.max(1),
         progress,
         unread: RefCell::default(),
+        withdrawals: RefCell::default(),
     })
 }

@@ -1,10 +1,10 @@
 //! Reads many objects at once, and records those that fail.
 
-use std::cell::RefCell;
+use std::{cell::RefCell, collections::BTreeMap};
 
 use futures::{StreamExt as _, stream};
 use serde_json::Value;
-use tidegate_migration_item::ItemKind;
+use tidegate_migration_item::{ItemKey, ItemKind, Withdrawal};
 use url::Url;
 
 use super::{
@@ -12,6 +12,7 @@ use super::{
     error::RequestError,
     paging::{Entries, Paging},
     response::Fetched,
+    withdrawals,
 };
 use crate::{
     progress::{Phase, Progress},
@@ -30,6 +31,7 @@ pub(super) struct Reader<'a> {
     pub(super) concurrency: usize,
     pub(super) progress: &'a dyn Progress,
     pub(super) unread: RefCell<Vec<Unread>>,
+    pub(super) withdrawals: RefCell<BTreeMap<ItemKey, Withdrawal>>,
 }
 
 impl Reader<'_> {
@@ -74,15 +76,21 @@ impl Reader<'_> {
     {
         self.progress.start(Phase::Read, kind, entries.len());
         let reads = entries.into_iter().map(|(id, entry)| {
+            let withdrawal = withdrawals::of_entry(kind, &entry);
             let object = read(id.clone(), entry);
-            async move { (id, object.await) }
+            async move { (id, withdrawal, object.await) }
         });
         let mut reads = stream::iter(reads).buffered(self.concurrency);
         let mut objects = Vec::new();
-        while let Some((id, result)) = reads.next().await {
+        while let Some((id, withdrawal, result)) = reads.next().await {
             match result {
                 Ok(object) => objects.push(object),
-                Err(error) => self.record(kind, Some(&id), None, &error),
+                Err(error) => {
+                    self.record(kind, Some(&id), None, &error);
+                    self.withdrawals
+                        .borrow_mut()
+                        .extend(withdrawal.map(|it| (ItemKey::new(kind, id), it)));
+                }
             }
             self.progress.advance();
         }

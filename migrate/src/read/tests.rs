@@ -1,7 +1,7 @@
 //! Failures and odd responses. The system tests read whole installations.
 
 use serde_json::{Value, json};
-use tidegate_migration_item::{ItemKind, Secret};
+use tidegate_migration_item::{ApiWithdrawal, ItemKind, Secret, SubscriptionState, Withdrawal};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
     net::TcpListener,
@@ -220,4 +220,43 @@ fn the_url_may_have_a_prefix_but_no_credentials() {
     ] {
         assert!(text.parse::<ManagementUrl>().is_err(), "{text}");
     }
+}
+
+#[tokio::test]
+async fn the_lists_give_the_withdrawals_of_unread_objects() {
+    let found = read_with(|name| match name {
+        "apis" => Some(single(&json!({"id": "a", "state": "STOPPED"}))),
+        "plans" | "subscriptions" => Some(single(
+            &json!({"id": "1", "api": {"id": "a"}, "status": "CLOSED"}),
+        )),
+        "definition" | "api-keys" => Some((403, Value::Null)),
+        _ => None,
+    })
+    .await
+    .unwrap();
+    let api = ApiWithdrawal {
+        is_stopped: true,
+        open_plans: Some([].into()),
+        ..ApiWithdrawal::default()
+    };
+    let subscription = Withdrawal::Subscription {
+        state: SubscriptionState::Closed,
+        ending_ms: None,
+    };
+    assert_eq!(
+        Vec::from_iter(found.withdrawals.into_values()),
+        [Withdrawal::Api(api), subscription]
+    );
+}
+
+#[tokio::test]
+async fn an_application_moves_without_its_metadata() {
+    let found = read_with(|name| match name {
+        "_paged" => Some(page("a", 1, 1)),
+        "metadata" => Some((403, Value::Null)),
+        _ => None,
+    })
+    .await
+    .unwrap();
+    assert!(found.unread.is_empty() && found.applications[0].is_metadata_unread);
 }

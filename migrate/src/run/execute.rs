@@ -1,16 +1,19 @@
 //! Sends the calls of a run in their order.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, stream};
-use tidegate_migration_item::{Item, ItemKind};
-use tidegate_proto::admin::v1::{migrate_item_request::Action, migrate_item_response::Outcome};
+use tidegate_migration_item::{Body, Deployed, Item, ItemKey, ItemKind, RESUMED, Withdrawal};
+use tidegate_proto::admin::v1::{
+    MigrateItemResponse, migrate_item_request::Action, migrate_item_response::Outcome,
+};
 
 use super::{
     migration::Migration,
     outage::ACCESS_KINDS,
     plan_changes::PlanChange,
     responses,
+    swaps::{self, Rejected},
     target::{Call, Target},
 };
 use crate::{
@@ -24,16 +27,17 @@ const CALLS_IN_FLIGHT: usize = 8;
 impl Migration {
     /// Runs the migration. Returns what was done, and the failure that has ended the run early, if any.
     pub async fn execute<T: Target>(
-        mut self,
+        self,
         target: &T,
         progress: &dyn Progress,
     ) -> (Report, Option<T::Error>) {
-        let report = std::mem::take(&mut self.planned);
+        let report = self.planned.clone();
         let mut run = Run {
             migration: &self,
             target,
             progress,
             report,
+            stops: BTreeMap::new(),
         };
         let failure = run.all().await.err();
         (run.report, failure)
@@ -45,6 +49,8 @@ struct Run<'a, T> {
     target: &'a T,
     progress: &'a dyn Progress,
     report: Report,
+    /// The failed puts that have stopped their objects. A retry does not repeat why.
+    stops: BTreeMap<&'a ItemKey, MigrateItemResponse>,
 }
 
 impl<'a, T: Target> Run<'a, T> {
@@ -62,15 +68,32 @@ impl<'a, T: Target> Run<'a, T> {
             .flat_map(|change| change.ended.iter().chain([&change.api]));
         let deferred = BTreeSet::from_iter(deferred.map(|item| &item.key));
         for &kind in ItemKind::ALL.iter().rev() {
-            self.restrict(of_kind(kind).filter(|item| !deferred.contains(&item.key)))
-                .await?;
+            let unread = migration
+                .withdrawals
+                .iter()
+                .filter(|item| item.key.kind == kind);
+            self.restrict(
+                of_kind(kind)
+                    .chain(unread)
+                    .filter(|item| !deferred.contains(&item.key)),
+            )
+            .await?;
         }
         for kind in ACCESS_KINDS {
             self.remove(kind).await?;
         }
+        let is_undeployed = |item: &&Item| {
+            item.key.kind == ItemKind::SharedPolicyGroup
+                && matches!(&item.body, Body::Asset(asset) if asset.deployed == Deployed::Nothing)
+                && migration
+                    .records
+                    .get(&item.key)
+                    .is_some_and(|it| it.is_active)
+        };
         for &kind in ItemKind::ALL {
             if !matches!(kind, ItemKind::Api | ItemKind::Subscription) {
-                self.put(of_kind(kind)).await?;
+                self.put(of_kind(kind).filter(|item| !is_undeployed(item)))
+                    .await?;
             }
         }
         for change in &changes {
@@ -80,6 +103,8 @@ impl<'a, T: Target> Run<'a, T> {
             self.put(of_kind(kind)).await?;
         }
         // Only now have the APIs stopped referring to these.
+        self.put(migration.items.iter().filter(is_undeployed))
+            .await?;
         for &kind in ItemKind::ALL.iter().rev() {
             if !ACCESS_KINDS.contains(&kind) {
                 self.remove(kind).await?;
@@ -137,9 +162,51 @@ impl<'a, T: Target> Run<'a, T> {
                 calls.push(self.call(item, Action::Put));
             }
         }
-        // An object can need a path or a client ID that a later one of its kind gives up.
-        let failed = self.send(Phase::Put, calls, true).await?;
-        self.send(Phase::Put, failed, false).await.map(drop)
+        let rejected = self.send(Phase::Put, calls, true).await?;
+        self.retry(rejected).await
+    }
+
+    /// Repeats puts while that helps, because an object can need a path that another of its kind gives up.
+    async fn retry(&mut self, mut rejected: Vec<Rejected<'a>>) -> Result<(), T::Error> {
+        let mut released = BTreeSet::new();
+        loop {
+            let count = rejected.len();
+            let calls = Vec::from_iter(rejected.iter().map(|one| one.call));
+            rejected = self.send(Phase::Put, calls, true).await?;
+            if rejected.len() == count {
+                let Some(key) = swaps::find(&rejected).filter(|key| released.insert(*key)) else {
+                    break;
+                };
+                self.release_listeners(key).await?;
+            }
+        }
+        for Rejected { call, response } in rejected {
+            let (entry, before) = (
+                self.report.entry(call.key),
+                self.migration.records.get(call.key),
+            );
+            if let Some(stop) = self.stops.get(call.key) {
+                responses::record(entry, call, before, stop);
+            }
+            responses::record(entry, call, before, &response);
+        }
+        Ok(())
+    }
+
+    async fn release_listeners(&mut self, key: &ItemKey) -> Result<(), T::Error> {
+        let item = Item::withdrawal(key.clone(), Withdrawal::Listeners);
+        let call = Call {
+            action: Action::Restrict,
+            key,
+            item: Some(&item),
+            overwrite: false,
+            keep_running: false,
+        };
+        let response = self.target.send(call).await?;
+        let entry = self.report.entry(key);
+        entry.is_stopped |= response.stopped;
+        responses::record(entry, call, None, &response);
+        Ok(())
     }
 
     fn call(&self, item: &'a Item, action: Action) -> Call<'a> {
@@ -172,7 +239,7 @@ impl<'a, T: Target> Run<'a, T> {
         phase: Phase,
         calls: Vec<Call<'a>>,
         will_retry: bool,
-    ) -> Result<Vec<Call<'a>>, T::Error> {
+    ) -> Result<Vec<Rejected<'a>>, T::Error> {
         if let Some(first) = calls.first() {
             self.progress.start(phase, first.key.kind, calls.len());
         }
@@ -185,8 +252,17 @@ impl<'a, T: Target> Run<'a, T> {
             let response = result?;
             let entry = self.report.entry(call.key);
             entry.is_stopped |= response.stopped;
+            // The edited version runs again, so the translation of Gravitee's no longer matters.
+            if response.notices.iter().any(|it| it.code == RESUMED)
+                && let Some(planned) = self.migration.planned.entries.get(call.key)
+            {
+                entry.findings.retain(|it| !planned.findings.contains(it));
+            }
             if will_retry && response.outcome() == Outcome::Failed {
-                failed.push(call);
+                if response.stopped {
+                    self.stops.insert(call.key, response.clone());
+                }
+                failed.push(Rejected { call, response });
             } else {
                 responses::record(entry, call, self.migration.records.get(call.key), &response);
             }

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tidegate_migration_item::{Item, ItemKey, ItemKind};
+use tidegate_migration_item::{Body, Item, ItemKey, ItemKind};
 use tidegate_proto::admin::v1::MigratedObject;
 
 use super::target::Inventory;
 use crate::{
-    output::Output,
+    output::{Finding, Output, Severity},
     report::{Outcome, Report},
     source::Installation,
 };
@@ -17,6 +17,9 @@ use crate::{
 pub struct Migration {
     /// In the order of translation, so that the older of two conflicting objects is sent first.
     pub(super) items: Vec<Item>,
+    /// What is known of the unread objects.
+    pub(super) withdrawals: Vec<Item>,
+    pub(super) is_secret_verified: bool,
     /// The objects of earlier runs that still exist here.
     pub(super) records: BTreeMap<ItemKey, MigratedObject>,
     /// Those of them that Gravitee no longer has.
@@ -67,8 +70,29 @@ impl Migration {
                 entry.parents = vec![ItemKey::new(ItemKind::Api, &record.api_id)];
             }
         }
+        for Item { key, body, .. } in &output.items {
+            if key.kind == ItemKind::Api
+                && matches!(body, Body::Unmappable)
+                && records.contains_key(key)
+            {
+                let message = "the version of an earlier run is stopped and taken out of the portal, because Gravitee's cannot be stored";
+                planned.entry(key).findings.push(Finding::new(
+                    key,
+                    Severity::NeedsWork,
+                    "api-closed",
+                    "",
+                    message,
+                ));
+            }
+        }
+        let withdrawals = source
+            .withdrawals
+            .iter()
+            .map(|(key, it)| Item::withdrawal(key.clone(), it.clone()));
         Self {
             items: output.items,
+            withdrawals: withdrawals.collect(),
+            is_secret_verified: output.is_secret_verified,
             records,
             removals,
             overwrites: BTreeSet::new(),

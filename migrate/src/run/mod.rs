@@ -7,6 +7,7 @@ mod migration;
 mod outage;
 mod plan_changes;
 mod responses;
+mod swaps;
 mod target;
 #[cfg(test)]
 mod tests;

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use tidegate_migration_item::{Body, Item, ItemKey, ItemKind};
+use tidegate_migration_item::{
+    Body, Item, ItemKey, ItemKind, SubscriptionState, WAITS_FOR_ASSET, Withdrawal,
+};
 
 use super::migration::Migration;
 use crate::{
-    apis::{ENCRYPTED_PROPERTY, WAITS_FOR_ASSET},
+    apis::ENCRYPTED_PROPERTY,
     output::{Finding, Severity},
 };
 
@@ -33,7 +35,11 @@ impl Migration {
     /// Returns what the operator should confirm before the run.
     #[must_use]
     pub fn outages(&self) -> Vec<Outage> {
-        let stops = self.items.iter().filter(|item| self.would_stop(item));
+        let stops = self
+            .items
+            .iter()
+            .chain(&self.withdrawals)
+            .filter(|item| self.would_stop(item));
         let lost: BTreeSet<&ItemKey> = stops.map(|item| &item.key).chain(&self.removals).collect();
         let among = |kind: ItemKind, only_active: bool| {
             let all = self
@@ -53,11 +59,12 @@ impl Migration {
             .collect()
     }
 
-    /// Returns the names of the running APIs that would stop with properties that were not decrypted.
+    /// Returns the names of the running APIs that would stop because the secret is missing, or decrypts nothing.
     #[must_use]
     pub fn undecrypted_apis(&self) -> Vec<String> {
         let is_undecrypted = |item: &&Item| {
-            self.has_finding(&item.key, |finding| finding.code == ENCRYPTED_PROPERTY)
+            !self.is_secret_verified
+                && self.has_finding(&item.key, |finding| finding.code == ENCRYPTED_PROPERTY)
                 && self.would_stop(item)
         };
         self.items
@@ -80,6 +87,10 @@ impl Migration {
     fn would_stop(&self, item: &Item) -> bool {
         let stays_active = match &item.body {
             Body::Api(api) if self.keeps_edit(&item.key) => api.exposure.is_started,
+            Body::Withdrawal(Withdrawal::Api(api)) => !api.is_stopped,
+            Body::Withdrawal(Withdrawal::Subscription { state, .. }) => {
+                *state == SubscriptionState::Accepted
+            }
             body => is_active(body) && !self.waits_for_asset(item),
         };
         !stays_active
@@ -118,8 +129,6 @@ impl Migration {
 pub(super) fn is_active(body: &Body) -> bool {
     match body {
         Body::Api(api) => api.is_active(),
-        Body::Subscription(subscription) => subscription.is_active(),
-        Body::User(user) => user.is_active(),
-        _ => false,
+        other => other.is_active_in_gravitee(),
     }
 }

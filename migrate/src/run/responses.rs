@@ -1,6 +1,6 @@
 //! Combines the responses for one object into its entry of the report.
 
-use tidegate_migration_item::ItemKind;
+use tidegate_migration_item::{Body, ItemKind, WAITS_FOR_ASSET};
 use tidegate_model::NoticeCode;
 use tidegate_proto::admin::v1::{
     MigrateItemResponse, MigratedObject, Notice, migrate_item_request::Action,
@@ -9,7 +9,7 @@ use tidegate_proto::admin::v1::{
 
 use super::{outage::is_active, target::Call};
 use crate::{
-    apis::WAITS_FOR_ASSET,
+    apis::MISSING_GROUP,
     output::{Finding, Severity},
     report::{Entry, Outcome},
 };
@@ -21,15 +21,24 @@ pub(super) fn record(
     before: Option<&MigratedObject>,
     response: &MigrateItemResponse,
 ) {
+    let body = call.item.map(|item| &item.body);
+    // The object is still unread, or its put follows.
+    if matches!(body, Some(Body::Withdrawal(_))) {
+        return add(entry, Severity::NeedsWork, &response.problems);
+    }
     let is_put = call.action == Action::Put;
     let is_restrict = call.action == Action::Restrict;
     let reported = response.outcome();
     // Translation describes Gravitee's version, which no longer matters once the owner has replaced it. An API that does not
     // run may have had only an unrelated edit. The restriction is the first call, so no response is lost.
     let is_replaced = before.is_some_and(|before| {
-        before.is_edited && (before.is_active || call.key.kind != ItemKind::Api)
+        let is_stopped_there =
+            !before.plan_ids.is_empty() && !body.is_some_and(Body::is_active_in_gravitee);
+        before.is_edited && (before.is_active || is_stopped_there || call.key.kind != ItemKind::Api)
     });
-    if (is_restrict && is_replaced && !call.overwrite)
+    // Its findings are the reason why even an edited API is closed.
+    let is_closed = call.key.kind == ItemKind::Api && matches!(body, Some(Body::Unmappable));
+    if (is_restrict && is_replaced && !is_closed && !call.overwrite)
         || (is_put && reported == Reported::DeletedHere)
     {
         entry.findings.clear();
@@ -65,20 +74,32 @@ pub(super) fn record(
 }
 
 fn add(entry: &mut Entry, severity: Severity, notices: &[Notice]) {
-    for notice in notices {
+    let is_asset = entry.key.kind.is_asset();
+    let new = Vec::from_iter(notices.iter().filter(|notice| {
+        !entry
+            .findings
+            .iter()
+            .any(|known| explains(known, notice, is_asset))
+    }));
+    for notice in new {
         let message = match notice.remedy.as_str() {
             "" => notice.message.clone(),
             remedy => format!("{}. {remedy}", notice.message.trim_end_matches('.')),
         };
         let finding = Finding::new(&entry.key, severity, &notice.code, &notice.path, message);
-        // Translation and the node word the same page differently.
-        let is_page = finding.code == NoticeCode::PageLeftOut.as_str();
-        let is_same = |known: &Finding| {
-            *known == finding
-                || (is_page && known.code == finding.code && known.path == finding.path)
-        };
-        if !entry.findings.iter().any(is_same) {
+        if !entry.findings.contains(&finding) {
             entry.findings.push(finding);
         }
+    }
+}
+
+/// Returns whether translation has reported in other words what the node reports.
+fn explains(known: &Finding, notice: &Notice, is_asset: bool) -> bool {
+    match NoticeCode::parse(&notice.code) {
+        Some(NoticeCode::MissingDictionary | NoticeCode::NoTerms) => known.code == notice.code,
+        _ if notice.code == WAITS_FOR_ASSET => {
+            known.code == WAITS_FOR_ASSET || (is_asset && known.severity == Severity::NeedsWork)
+        }
+        _ => known.code == MISSING_GROUP && notice.path.starts_with(&known.path),
     }
 }

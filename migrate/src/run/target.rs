@@ -7,7 +7,7 @@ use tidegate_proto::admin::v1::{
     MigrateItemResponse, MigratedObject, migrate_item_request::Action,
 };
 
-use crate::names::Existing;
+use crate::{names::Existing, source::Installation};
 
 /// One call of `MigrateItem`.
 #[derive(Clone, Copy, Debug)]
@@ -20,7 +20,7 @@ pub struct Call<'a> {
     pub item: Option<&'a Item>,
     /// Whether the item replaces an edit that was made here.
     pub overwrite: bool,
-    /// Whether a running API keeps its earlier version if the cluster rejects the item.
+    /// Whether a running API keeps its earlier version if the cluster rejects an item that adds no protection.
     pub keep_running: bool,
 }
 
@@ -51,13 +51,34 @@ pub struct Inventory {
 impl Inventory {
     /// Returns the names that translation must keep or avoid.
     #[must_use]
-    pub fn existing(&self) -> Existing {
-        let records = self.records.iter();
-        Existing {
-            assigned: records
-                .map(|(key, record)| (key.clone(), record.name.clone()))
-                .collect(),
+    pub fn existing(&self, source: &Installation) -> Existing {
+        let apis = source
+            .apis
+            .iter()
+            .map(|it| ItemKey::new(ItemKind::Api, &it.id));
+        let applications = source
+            .applications
+            .iter()
+            .map(|it| ItemKey::new(ItemKind::Application, &it.id));
+        let read = BTreeSet::from_iter(apis.chain(applications));
+        // A run deletes these before it stores any.
+        let mut deleted_first = vec![ItemKind::Api, ItemKind::Application];
+        deleted_first.retain(|kind| source.unread.iter().all(|it| it.kind != *kind));
+        let mut existing = Existing {
+            assigned: BTreeMap::new(),
             taken: self.names.clone(),
+        };
+        for (key, record) in &self.records {
+            let name = (key.kind, record.name.clone());
+            let is_gone = deleted_first.contains(&key.kind) && !read.contains(key);
+            let has_successor =
+                record.is_removed && read.contains(key) && self.names.contains(&name);
+            if is_gone && !record.is_removed {
+                existing.taken.remove(&name);
+            } else if !is_gone && !has_successor {
+                existing.assigned.insert(key.clone(), record.name.clone());
+            }
         }
+        existing
     }
 }

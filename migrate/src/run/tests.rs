@@ -1,9 +1,9 @@
-use std::cell::RefCell;
+use std::{cell::RefCell, collections::BTreeMap};
 
 use tidegate_migration_item::{
     ApiBody, Body, Deployed, Exposure, Item, ItemKey,
     ItemKind::{self, Api, Dictionary, Group, Subscription, User},
-    Secret, SubscriptionBody, SubscriptionState, UserBody,
+    Secret, SubscriptionBody, SubscriptionState, UserBody, WAITS_FOR_ASSET, Withdrawal,
 };
 use tidegate_proto::admin::v1::{
     MigrateItemResponse, MigratedObject, Notice, migrate_item_request::Action,
@@ -12,6 +12,7 @@ use tidegate_proto::admin::v1::{
 
 use super::{Call, Inventory, Migration, OverwriteError, Target};
 use crate::{
+    apis::ENCRYPTED_PROPERTY,
     output::{Finding, Output, Severity},
     report::{Outcome, Report},
     source::{Installation, Unread},
@@ -191,13 +192,7 @@ fn a_broken_asset_is_an_outage_of_its_apis_until_it_is_repaired_here() {
     let [api, asset] = all.map(|(kind, id)| ItemKey::new(kind, id));
     let mut run = migration(&all, &all, Vec::new());
     run.items[0].needs.push(asset.clone());
-    let waits = Finding::new(
-        &api,
-        Severity::NeedsWork,
-        crate::apis::WAITS_FOR_ASSET,
-        "",
-        "",
-    );
+    let waits = Finding::new(&api, Severity::NeedsWork, WAITS_FOR_ASSET, "", "");
     run.planned.entry(&api).findings.push(waits);
     assert_eq!(run.outages().len(), 1);
     run.records.get_mut(&asset).unwrap().is_edited = true;
@@ -233,6 +228,7 @@ fn closing_a_plan() -> Migration {
     run.items[1].body = Body::Api(ApiBody {
         draft: Secret::default(),
         deployed: Deployed::Draft,
+        deployed_ms: None,
         exposure: Exposure {
             is_started: true,
             ..Exposure::default()
@@ -276,33 +272,124 @@ async fn callers_do_not_move_to_a_plan_that_was_not_deployed() {
     );
 }
 
-#[test]
-fn a_page_that_is_left_out_is_reported_once() {
-    let (key, mut report) = (ItemKey::new(Api, "a"), Report::default());
-    let entry = report.entry(&key);
-    entry.findings.push(Finding::new(
-        &key,
-        Severity::Differs,
-        "page-left-out",
-        "pages[0]",
-        "a link",
-    ));
-    let notices = ["pages[0]", "pages[1]"].map(|path| Notice {
-        code: "page-left-out".to_owned(),
-        path: path.to_owned(),
-        ..Notice::default()
+/// Rejects the calls for which its function returns a problem.
+struct Rejecting<F>(F);
+
+impl<F: Fn(Call<'_>) -> Option<Notice>> Target for Rejecting<F> {
+    type Error = ();
+
+    async fn send(&self, call: Call<'_>) -> Result<MigrateItemResponse, ()> {
+        let problems = Vec::from_iter((self.0)(call));
+        let outcome = if problems.is_empty() {
+            Reported::Updated
+        } else {
+            Reported::Failed
+        };
+        Ok(MigrateItemResponse {
+            outcome: outcome.into(),
+            problems,
+            ..MigrateItemResponse::default()
+        })
+    }
+}
+
+fn add_finding(run: &mut Migration, code: &str) {
+    let key = run.items[0].key.clone();
+    run.planned
+        .entry(&key)
+        .findings
+        .push(Finding::new(&key, Severity::NeedsWork, code, "", "why"));
+}
+
+#[tokio::test]
+async fn an_api_with_a_broken_asset_does_not_keep_running_and_is_reported_once() {
+    let mut run = migration(&[(Api, "a")], &[(Api, "a")], Vec::new());
+    add_finding(&mut run, WAITS_FOR_ASSET);
+    let target = Rejecting(|call: Call<'_>| {
+        assert!(!call.keep_running);
+        Some(Notice {
+            code: WAITS_FOR_ASSET.to_owned(),
+            ..Notice::default()
+        })
     });
-    let call = Call {
-        action: Action::Put,
-        key: &key,
-        item: None,
-        overwrite: false,
-        keep_running: false,
+    let (report, _) = run.execute(&target, &()).await;
+    assert_eq!(report.entries[&ItemKey::new(Api, "a")].findings.len(), 1);
+}
+
+#[tokio::test]
+async fn paths_are_handed_along_and_exchanged_in_one_run() {
+    // Each API wants the path of the second. `own` was not migrated, and keeps its path.
+    let wants = BTreeMap::from([
+        ("a", "b"),
+        ("b", "c"),
+        ("c", "free"),
+        ("d", "y"),
+        ("m", "n"),
+        ("n", "own"),
+        ("x", "y"),
+        ("y", "x"),
+    ]);
+    let all = Vec::from_iter(wants.keys().map(|id| (Api, *id)));
+    let (free, stopped) = (
+        RefCell::new(vec!["free".to_owned()]),
+        RefCell::new(String::new()),
+    );
+    let target = Rejecting(|call: Call<'_>| {
+        let holder = wants[call.key.id.as_str()];
+        if call.item?.body == Body::Withdrawal(Withdrawal::Listeners) {
+            stopped.borrow_mut().push_str(&call.key.id);
+        } else if call.action != Action::Put {
+            return None;
+        } else if !free.borrow().iter().any(|id| id == holder) {
+            return Some(Notice {
+                path: "listeners[0]".to_owned(),
+                message: format!("taken ({holder})"),
+                ..Notice::default()
+            });
+        }
+        free.borrow_mut().push(call.key.id.clone());
+        None
+    });
+    let (report, _) = migration(&all, &all, Vec::new())
+        .execute(&target, &())
+        .await;
+    assert_eq!((report.left_behind(), stopped.take()), (2, "y".to_owned()));
+}
+
+#[tokio::test]
+async fn an_unread_object_is_only_restricted_and_still_counts_as_failed() {
+    let unread = Unread {
+        kind: User,
+        id: Some("u".to_owned()),
+        api: None,
+        reason: String::new(),
     };
-    let response = MigrateItemResponse {
-        notices: notices.into(),
-        ..MigrateItemResponse::default()
+    let mut run = migration(&[], &[(User, "u")], vec![unread]);
+    run.withdrawals
+        .push(Item::withdrawal(ItemKey::new(User, "u"), Withdrawal::All));
+    assert_eq!(run.outages().len(), 1);
+    let (report, calls) = execute(run, &[Reported::Updated; 2]).await;
+    assert_eq!(calls, "Restrict u");
+    assert_eq!(outcomes(&report), [Outcome::Failed]);
+}
+
+#[test]
+fn a_secret_that_decrypts_other_properties_does_not_end_the_run() {
+    let mut run = migration(&[(Api, "a")], &[(Api, "a")], Vec::new());
+    run.items[0].body = Body::Unmappable;
+    add_finding(&mut run, ENCRYPTED_PROPERTY);
+    assert_eq!(run.undecrypted_apis().len(), 1);
+    run.is_secret_verified = true;
+    assert!(run.undecrypted_apis().is_empty());
+}
+
+#[test]
+fn the_name_of_a_deleted_api_is_free_in_the_same_run() {
+    let inventory = Inventory {
+        records: migration(&[], &[(Api, "a"), (User, "u")], Vec::new()).records,
+        names: [(Api, "a".to_owned())].into(),
     };
-    super::responses::record(entry, call, None, &response);
-    assert_eq!(entry.findings.len(), 2);
+    let existing = inventory.existing(&Installation::default());
+    assert!(existing.taken.is_empty());
+    assert_eq!(Vec::from_iter(existing.assigned.into_values()), ["u"]);
 }

@@ -84,6 +84,8 @@ pub struct Api {
     pub deployment_state: String,
     /// When it was created.
     pub created_ms: Option<u64>,
+    /// When it was last deployed.
+    pub deployed_ms: Option<u64>,
     /// Its owner, members and groups.
     pub access: Access,
     /// The export of the draft. Only `V2` and `V4` have one.

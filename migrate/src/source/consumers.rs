@@ -26,8 +26,8 @@ pub struct Application {
     pub client_certificate: String,
     /// The metadata, by key.
     pub metadata: BTreeMap<String, String>,
-/// Whether the request for the metadata has failed. It does not move, so the application still does.
-pub is_metadata_unread: bool,
+    /// Whether the request for the metadata has failed. It does not move, so the application still does.
+    pub is_metadata_unread: bool,
     /// When it was created.
     pub created_ms: Option<u64>,
     /// Its owner, members and groups.

@@ -1,6 +1,8 @@
 //! All that was read, and what could not be read.
 
-use tidegate_migration_item::ItemKind;
+use std::collections::BTreeMap;
+
+use tidegate_migration_item::{ItemKey, ItemKind, Withdrawal};
 
 use super::{
     Api, Application, Category, Dictionary, Group, LoginProvider, Organization, Role, SharedGroup,
@@ -40,6 +42,8 @@ pub struct Installation {
     pub subscriptions: Vec<Subscription>,
     /// What could not be read, and so must not count as deleted.
     pub unread: Vec<Unread>,
+    /// What is known of the unread objects.
+    pub withdrawals: BTreeMap<ItemKey, Withdrawal>,
 }
 
 impl Installation {

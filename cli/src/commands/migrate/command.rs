@@ -55,7 +55,11 @@ pub(crate) async fn run(global: &Global, args: &MigrateArgs) -> Result<(), Failu
     };
     let target = ClusterTarget { session, source };
     let inventory = target.inventory().await?;
-    let translated = translate(&installation, &translating, &inventory.existing());
+    let translated = translate(
+        &installation,
+        &translating,
+        &inventory.existing(&installation),
+    );
     let mut migration = Migration::new(&installation, translated, inventory);
     drop(installation);
     for name in &args.overwrite {

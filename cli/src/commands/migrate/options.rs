@@ -42,15 +42,9 @@ pub(super) fn for_translating(args: &MigrateArgs) -> Result<TranslateOptions, Fa
     let encryption_secret = secret(
         args.encryption_secret_file.as_deref(),
         "GRAVITEE_ENCRYPTION_SECRET",
-    )?;
-    if encryption_secret
-        .as_ref()
-        .is_some_and(|secret| ![16, 24, 32].contains(&secret.0.len()))
-    {
-        return Err(Failure::usage(
-            "the encryption secret is an AES key: expected the 16, 24 or 32 bytes of api.properties.encryption.secret",
-        ));
-    }
+    )?
+    .map(aes_key)
+    .transpose()?;
     Ok(TranslateOptions {
         sso: args.sso_source.clone().map(|source| Sso {
             source,
@@ -58,6 +52,17 @@ pub(super) fn for_translating(args: &MigrateArgs) -> Result<TranslateOptions, Fa
         }),
         encryption_secret,
     })
+}
+
+/// Spaces around the text are part of the key only if that gives it a valid length.
+fn aes_key(Secret(text): Secret<String>) -> Result<Secret<String>, Failure> {
+    let found = [text.as_str(), text.trim()]
+        .into_iter()
+        .find(|it| [16, 24, 32].contains(&it.len()));
+    let message = "the encryption secret is an AES key: expected the 16, 24 or 32 bytes of api.properties.encryption.secret";
+    found
+        .map(|key| Secret(key.to_owned()))
+        .ok_or_else(|| Failure::usage(message))
 }
 
 /// A flag takes precedence over a variable, and then a token over a password.
@@ -83,20 +88,23 @@ fn credentials(args: &MigrateArgs) -> Result<Credentials, Failure> {
     }
 }
 
-/// Reads one line from the file, or else from the variable.
+/// Reads the one line that is not blank from the file, or else from the variable.
 fn secret(file: Option<&Path>, name: &str) -> Result<Option<Secret<String>>, Failure> {
     let (origin, text) = match file {
         Some(path) => (path.display().to_string(), Some(read_text(path)?)),
         None => (name.to_owned(), variable(name)?),
     };
-    match text
-        .as_deref()
-        .map(|text| text.trim_end_matches(['\r', '\n']))
-    {
-        Some(line) if line.is_empty() || line.contains(char::is_control) => Err(Failure::usage(
-            format!("{origin}: expected one line of text"),
-        )),
-        line => Ok(line.map(|line| Secret(line.to_owned()))),
+    let Some(text) = text else {
+        return Ok(None);
+    };
+    let mut lines = text
+        .split(['\r', '\n'])
+        .filter(|line| !line.trim().is_empty());
+    match (lines.next(), lines.next()) {
+        (Some(line), None) if !line.contains(char::is_control) => Ok(Some(Secret(line.to_owned()))),
+        _ => Err(Failure::usage(format!(
+            "{origin}: expected one line of text"
+        ))),
     }
 }
 
@@ -119,6 +127,8 @@ mod tests {
             secret(Some(file.path()), "UNUSED")
         };
         assert_eq!(read("\u{feff}a b \r\n").unwrap().unwrap().0, "a b ");
+        let padded = read("\n0123456789abcdef  \n  \n").unwrap().unwrap();
+        assert_eq!(aes_key(padded).unwrap().0, "0123456789abcdef");
         for content in ["", "\n", "hunter2\nmore"] {
             let message = read(content).unwrap_err().to_string();
             assert!(message.ends_with("expected one line of text") && !message.contains("hunter2"));

@@ -10,7 +10,7 @@ use tidegate_control_admin_core::{
     AdminError, PreparedWrite, WriteCall, dry_run, registry::Registry,
 };
 use tidegate_control_auth::keys::PropertyKeys;
-use tidegate_migration_item::{Item, ItemKey};
+use tidegate_migration_item::{Body, Item, ItemKey, Withdrawal};
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, Notice, SourceDocument};
 use tidegate_state::{EnvironmentId, Overlay, StateReader};
 
@@ -38,6 +38,38 @@ pub(crate) trait Importer: Send + Sync {
 
     /// Takes away the access that `item` does not give, and changes nothing else.
     fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError>;
+
+    /// Takes away what a withdrawal names.
+    fn withdraw(
+        &self,
+        cx: &mut Context<'_>,
+        id: &str,
+        _withdrawal: &Withdrawal,
+    ) -> Result<(), AdminError> {
+        self.close(cx, id)
+    }
+
+    /// Names the protections of `item` that the running version of the object lacks, or may lack.
+    fn missing_protections(
+        &self,
+        _cx: &Context<'_>,
+        _item: &Item,
+    ) -> Result<Vec<String>, AdminError> {
+        Ok(Vec::new())
+    }
+
+    /// Clears the fields whose changes reach an edited object too, and so conflict with no edit.
+    fn clear_merged(&self, _body: &mut Body) {}
+
+    /// Brings an edited object those changes that neither `restrict` nor `resume` brings.
+    fn merge(&self, _cx: &mut Context<'_>, _item: &Item) -> Result<(), AdminError> {
+        Ok(())
+    }
+
+    /// Makes an object active again, if it can be, and changes nothing else.
+    fn resume(&self, _cx: &mut Context<'_>, _id: &str) -> Result<(), AdminError> {
+        Ok(())
+    }
 
     /// Takes away all access, in a way that a later `put` can undo.
     fn close(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError>;

@@ -53,25 +53,25 @@ impl Source {
 pub(crate) struct Record {
     /// The ID in Gravitee.
     pub id: String,
-/// `None` for a kind that environments share.
-pub source: Option<Source>,
+    /// `None` for a kind that environments share.
+    pub source: Option<Source>,
     pub local_id: String,
     pub name: String,
     /// The API of a subscription.
     pub api_id: String,
     /// The digest of the last item that was stored, at least in part.
     pub written: String,
-/// The same, without the fields whose changes conflict with no edit.
-pub unmerged: String,
+    /// The same, without the fields whose changes conflict with no edit.
+    pub unmerged: String,
     /// The digest of the last item whose withdrawals have reached the object.
     pub restricted: String,
     /// The digest of the object as a run has left it. Any other means that it was edited here.
     pub observed: String,
     pub status: Status,
-/// Whether a run has stopped the object after it was edited here. Only then does a run resume an edited object.
-pub is_suspended: bool,
-/// The code, path and message of each difference that storing it has found. Later runs repeat them.
-pub notices: Vec<[String; 3]>,
+    /// Whether a run has stopped the object after it was edited here. Only then does a run resume an edited object.
+    pub is_suspended: bool,
+    /// The code, path and message of each difference that storing it has found. Later runs repeat them.
+    pub notices: Vec<[String; 3]>,
     /// The importer's own data.
     pub memo: Value,
     /// The memberships that were written.
@@ -144,50 +144,68 @@ impl Records<'_> {
         })
     }
 
-/// Fails if the environment has APIs or applications from another source. The users of each source would get their
-/// roles in the objects of the other.
-pub(crate) fn require_only_source(self, state: &dyn StateReader) -> Result<(), AdminError> {
-let mut after: Option<String> = None;
-// One record of each prefix names its source.
-while let Some(first) = RECORDS.list(state, EnvironmentId::NONE, after.as_deref(), 1)?.items.pop() {
-let record: Record = decode(&first.value)?;
-if let Some(source) = record.source.as_ref().filter(|it| *it != self.source) {
-let others = Records { source, environment: self.environment };
-for kind in [ItemKind::Api, ItemKind::Application] {
-if first.value.id.starts_with(&others.prefix(kind)) && others.has_objects(state, kind)? {
-return Err(self.occupied_by(source));
-}
-}
-}
-let prefix = first.value.id.split('/').next().unwrap_or_default();
-after = Some(format!("{prefix}/~"));
-}
-Ok(())
-}
+    /// Fails if the environment has APIs or applications from another source. The users of each source would get their
+    /// roles in the objects of the other.
+    pub(crate) fn require_only_source(self, state: &dyn StateReader) -> Result<(), AdminError> {
+        let mut after: Option<String> = None;
+        // One record of each prefix names its source.
+        while let Some(first) = RECORDS
+            .list(state, EnvironmentId::NONE, after.as_deref(), 1)?
+            .items
+            .pop()
+        {
+            let record: Record = decode(&first.value)?;
+            if let Some(source) = record.source.as_ref().filter(|it| *it != self.source) {
+                let others = Records {
+                    source,
+                    environment: self.environment,
+                };
+                for kind in [ItemKind::Api, ItemKind::Application] {
+                    if first.value.id.starts_with(&others.prefix(kind))
+                        && others.has_objects(state, kind)?
+                    {
+                        return Err(self.occupied_by(source));
+                    }
+                }
+            }
+            let prefix = first.value.id.split('/').next().unwrap_or_default();
+            after = Some(format!("{prefix}/~"));
+        }
+        Ok(())
+    }
 
-fn has_objects(self, state: &dyn StateReader, kind: ItemKind) -> Result<bool, AdminError> {
-let mut after: Option<String> = None;
-loop {
-let page = self.list(state, kind, after.as_deref(), objects::PAGE_MAX)?;
-let is_found = page.items.iter().any(|it| it.object.is_some());
-if is_found || page.next.is_none() {
-return Ok(is_found);
-}
-after = page.next;
-}
-}
+    fn has_objects(self, state: &dyn StateReader, kind: ItemKind) -> Result<bool, AdminError> {
+        let mut after: Option<String> = None;
+        loop {
+            let page = self.list(state, kind, after.as_deref(), objects::PAGE_MAX)?;
+            let is_found = page.items.iter().any(|it| it.object.is_some());
+            if is_found || page.next.is_none() {
+                return Ok(is_found);
+            }
+            after = page.next;
+        }
+    }
 
-fn occupied_by(self, other: &Source) -> AdminError {
-let Source { name, organization, environment } = other;
-let mut message = format!(
-"the environment {} was migrated from Gravitee's {organization}/{environment} at {name}, and takes no other source: choose another one with --environment",
-self.environment
-);
-if *organization == self.source.organization && *environment == self.source.environment {
-message = format!("{message}, or pass `--source-name {name}` if this is the same installation");
-}
-AdminError::Exists { code: ErrorCode::NameTaken, message }
-}
+    fn occupied_by(self, other: &Source) -> AdminError {
+        let Source {
+            name,
+            organization,
+            environment,
+        } = other;
+        let mut message = format!(
+            "the environment {} was migrated from Gravitee's {organization}/{environment} at {name}, and takes no other source: choose another one with --environment",
+            self.environment
+        );
+        if *organization == self.source.organization && *environment == self.source.environment {
+            message = format!(
+                "{message}, or pass `--source-name {name}` if this is the same installation"
+            );
+        }
+        AdminError::Exists {
+            code: ErrorCode::NameTaken,
+            message,
+        }
+    }
 
     /// Returns the write that replaces the record `before`. It has no operation if nothing has changed.
     pub(crate) fn put(
@@ -233,10 +251,15 @@ AdminError::Exists { code: ErrorCode::NameTaken, message }
     }
 
     fn id(self, key: &ItemKey) -> String {
+        // An environment is also looked up by its source, which is in lower case.
+        let id = match key.kind {
+            ItemKind::Environment => key.id.to_lowercase(),
+            _ => key.id.clone(),
+        };
         format!(
             "{}{}",
             self.prefix(key.kind),
-            resource_id(RECORDS.kind, &key.id)
+            resource_id(RECORDS.kind, &id)
         )
     }
 

@@ -112,6 +112,10 @@ fn list(
         source: &migration.source,
         environment: &migration.environment,
     };
+    // The command lists every kind before its first write.
+    if kind == ItemKind::Environment {
+        records.require_only_source(state)?;
+    }
     let shows_edits = kind == ItemKind::Api || kind.is_asset();
     let page = Page::parse(
         request.page_size,

@@ -32,10 +32,20 @@ pub struct ApiBody {
     /// The canonical document, with pages and media, and without a state.
     pub draft: Secret<Value>,
     pub deployed: Deployed,
+    /// When Gravitee last deployed it. This identifies a version that is [`Deployed::Unknown`].
+    pub deployed_ms: Option<u64>,
     pub exposure: Exposure,
 }
 
 impl ApiBody {
+    /// Returns the version to deploy, or else the draft.
+    pub fn running_version(&self) -> &Value {
+        match &self.deployed {
+            Deployed::Earlier(earlier) => &earlier.0,
+            _ => &self.draft.0,
+        }
+    }
+
     /// Returns whether edges serve the API once it is stored.
     pub fn is_active(&self) -> bool {
         self.exposure.is_started && self.deployed.is_deployable()

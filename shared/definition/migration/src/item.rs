@@ -7,6 +7,7 @@ use crate::{
     consumers::{ApplicationBody, SubscriptionBody},
     identity::{EnvironmentBody, Grant, GroupBody, RoleBody, UserBody},
     key::ItemKey,
+    withdrawal::Withdrawal,
 };
 
 /// An object of Gravitee, as it should be in Tidegate.
@@ -22,6 +23,14 @@ pub struct Item {
 }
 
 impl Item {
+    /// Returns an item that can only restrict its object.
+    pub fn withdrawal(key: ItemKey, withdrawal: Withdrawal) -> Self {
+        Self {
+            body: Body::Withdrawal(withdrawal),
+            ..Self::unmappable(key)
+        }
+    }
+
     /// Returns an item that gives no access, and is named after its ID.
     pub fn unmappable(key: ItemKey) -> Self {
         Self {
@@ -51,6 +60,19 @@ pub enum Body {
     Api(ApiBody),
     Application(ApplicationBody),
     Subscription(SubscriptionBody),
+    Withdrawal(Withdrawal),
     /// The object exists in Gravitee, but has no translation. What an earlier run has stored is closed.
     Unmappable,
+}
+
+impl Body {
+    /// Returns whether Gravitee has started the API, accepted the subscription or enabled the user.
+    pub fn is_active_in_gravitee(&self) -> bool {
+        match self {
+            Self::Api(api) => api.exposure.is_started,
+            Self::Subscription(subscription) => subscription.is_active(),
+            Self::User(user) => user.is_active(),
+            _ => false,
+        }
+    }
 }

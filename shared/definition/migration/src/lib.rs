@@ -4,17 +4,21 @@
 //! the object has changed since the last run.
 
 mod apis;
+mod codes;
 mod consumers;
 mod identity;
 mod item;
 mod key;
 mod secret;
+mod withdrawal;
 
 pub use self::{
     apis::*,
+    codes::{RESUMED, WAITS_FOR_ASSET},
     consumers::*,
     identity::*,
     item::{Body, Item},
     key::{ItemKey, ItemKind},
     secret::Secret,
+    withdrawal::{ApiWithdrawal, Withdrawal},
 };

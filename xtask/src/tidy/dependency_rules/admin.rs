@@ -238,6 +238,7 @@ pub(super) const RULES: &[Rule] = &[
     Rule {
         name: "tidegate-control-admin-migration",
         workspace: &[
+            "tidegate-check",
             "tidegate-control-access",
             "tidegate-control-admin-apis",
             "tidegate-control-admin-apply",
@@ -246,6 +247,7 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-admin-portal",
             "tidegate-control-admin-subscriptions",
             "tidegate-control-auth",
+            "tidegate-impact",
             "tidegate-migration-item",
             "tidegate-model",
             "tidegate-proto",

@@ -10,12 +10,16 @@ use tidegate_control_admin_core::{
     lookup,
 };
 use tidegate_control_admin_portal::pages::all_of;
-use tidegate_migration_item::{ApiBody, Body, CONTENT_FIELDS, Deployed, Exposure, Item};
+use tidegate_migration_item::{
+    ApiBody, Body, CONTENT_FIELDS, Deployed, Exposure, Item, Withdrawal,
+};
 use tidegate_model::{ErrorCode, Kind, NoticeCode, deployed_part::deployed_part};
-use tidegate_sealing::{PropertyRef, SealingKey};
 use tidegate_state::{ApiId, PlanId, ResourceKind, op::DeleteApi, query};
 
-use super::{assets, documents, media, pages, restrict, stored};
+use super::{
+    assets, documents, media, pages, protection, restrict,
+    stored::{self, opened},
+};
 use crate::importer::{Context, Importer};
 
 pub(crate) struct Apis;
@@ -26,6 +30,8 @@ struct Memo {
     exposure: Exposure,
     /// The hashes of the files.
     media: BTreeSet<String>,
+    /// When Gravitee deployed the version that is deployed here.
+    deployed_ms: Option<u64>,
 }
 
 impl Memo {
@@ -70,15 +76,28 @@ impl Importer for Apis {
             let now = Memo {
                 exposure: body.exposure.clone(),
                 media: media::hashes(&body.draft.0),
+                deployed_ms: before.deployed_ms,
             };
             cx.memo = json!(now);
             store(cx, id, first_version(body), body)?;
+            stored::claim_listeners(cx, id)?;
             pages::delete_unlisted(cx, id)?;
             return before
                 .media
                 .difference(&now.media)
                 .try_for_each(|hash| media::delete(cx, id, hash));
         }
+        let mut memo = Memo::of(cx)?;
+        // Gravitee has purged the event of a deployment that an earlier run has brought.
+        if body.deployed == Deployed::Unknown
+            && body.exposure.is_started
+            && body.deployed_ms.is_some()
+            && body.deployed_ms == memo.deployed_ms
+        {
+            return Ok(());
+        }
+        memo.deployed_ms = body.deployed_ms.filter(|_| body.deployed.is_deployable());
+        cx.memo = json!(memo);
         if !body.deployed.is_deployable() {
             return stored::stop(cx, id);
         }
@@ -94,12 +113,49 @@ impl Importer for Apis {
     }
 
     fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError> {
-        let now = &body_of(item)?.exposure;
-        let mut memo = Memo::of(cx)?;
-        restrict::narrow(cx, id, &memo.exposure, now)?;
-        memo.exposure.clone_from(now);
-        cx.memo = json!(memo);
-        Ok(())
+        narrow(cx, id, body_of(item)?.exposure.clone())
+    }
+
+    fn withdraw(
+        &self,
+        cx: &mut Context<'_>,
+        id: &str,
+        withdrawal: &Withdrawal,
+    ) -> Result<(), AdminError> {
+        let known = match withdrawal {
+            Withdrawal::Api(known) => known,
+            Withdrawal::Listeners => return stored::release_listeners(cx, id),
+            _ => return Err(documents::wrong_body()),
+        };
+        let mut now = Memo::of(cx)?.exposure;
+        now.is_started &= !known.is_stopped;
+        now.is_published &= !known.is_unpublished;
+        now.is_public &= !known.is_private;
+        if let Some(open) = &known.open_plans {
+            now.plans.retain(|id, _| open.contains(id));
+        }
+        narrow(cx, id, now)
+    }
+
+    fn missing_protections(
+        &self,
+        cx: &Context<'_>,
+        item: &Item,
+    ) -> Result<Vec<String>, AdminError> {
+        match &item.body {
+            Body::Api(body) => protection::missing(cx, body.running_version(), &item.needs),
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    fn clear_merged(&self, body: &mut Body) {
+        if let Body::Api(body) = body {
+            (body.exposure.is_started, body.deployed_ms) = (false, None);
+        }
+    }
+
+    fn resume(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        stored::start(cx, id)
     }
 
     fn close(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
@@ -117,6 +173,14 @@ impl Importer for Apis {
         };
         stored::write(cx, op.into())
     }
+}
+
+fn narrow(cx: &mut Context<'_>, id: &str, now: Exposure) -> Result<(), AdminError> {
+    let mut memo = Memo::of(cx)?;
+    restrict::narrow(cx, id, &memo.exposure, &now)?;
+    memo.exposure = now;
+    cx.memo = json!(memo);
+    Ok(())
 }
 
 fn body_of(item: &Item) -> Result<&ApiBody, AdminError> {
@@ -157,20 +221,29 @@ fn store(
     set_fields(&mut document, &json!({"id": id}));
     for notice in documents::store(cx, Kind::Api, &document)?.notices {
         // The command has reported what does not depend on this cluster.
-        if matches!(
-            NoticeCode::parse(&notice.code),
+        match NoticeCode::parse(&notice.code) {
+            // A position in the item is not that in Gravitee.
+            Some(NoticeCode::PageLeftOut) => cx.needs_work(
+                &notice.code,
+                "pages",
+                format!("{} {}", entry_name(&document, &notice.path), notice.message),
+            ),
             Some(
-                NoticeCode::HostRestricted
-                    | NoticeCode::NoTerms
-                    | NoticeCode::PageFileMissing
-                    | NoticeCode::PageLeftOut
-                    | NoticeCode::PlanStaysClosed
-            )
-        ) {
-            cx.differs(&notice.code, &notice.path, notice.message);
+                NoticeCode::HostRestricted | NoticeCode::NoTerms | NoticeCode::PlanStaysClosed,
+            ) => cx.differs(&notice.code, &notice.path, notice.message),
+            _ => {}
         }
     }
     Ok(())
+}
+
+/// Names the page or file at a path such as `pages[2]`.
+fn entry_name(document: &Value, path: &str) -> String {
+    let pointer = format!("/{}", path.trim_end_matches(']').replace('[', "/"));
+    let name = document
+        .pointer(&pointer)
+        .and_then(|entry| text(entry, "name").or(text(entry, "fileName")));
+    format!("{:?}", name.unwrap_or(path))
 }
 
 /// `apply` would give such a plan another ID, and its subscriptions would not find it.
@@ -220,22 +293,4 @@ fn keep_removed_plans(document: &mut Value, before: &Value, body: &ApiBody) {
 fn set_state(document: &mut Value, is_started: bool) {
     let state = if is_started { "started" } else { "stopped" };
     set_fields(document, &json!({"state": state}));
-}
-
-/// Opens the sealed properties, so that a rotation of the cluster's secrets is not taken for an edit.
-fn opened(mut document: Value, api: &str, key: &SealingKey) -> Value {
-    for entry in document
-        .get_mut("properties")
-        .and_then(Value::as_array_mut)
-        .into_iter()
-        .flatten()
-    {
-        let fields = text(entry, "key").zip(text(entry, "value"));
-        let value = fields
-            .and_then(|(property, sealed)| key.open(PropertyRef { api, property }, sealed).ok());
-        if let Some(value) = value {
-            set_fields(entry, &json!({"value": value}));
-        }
-    }
-    document
 }

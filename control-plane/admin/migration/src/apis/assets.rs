@@ -91,7 +91,7 @@ impl Importer for Assets {
                 &stored,
             )?;
         }
-        cx.merge(write)
+        cx.merge(write).map_err(still_in_use)
     }
 }
 
@@ -111,7 +111,7 @@ fn deploy(cx: &mut Context<'_>, body: &AssetBody) -> Result<(), AdminError> {
                 kind: stored_kind(kind).into(),
                 id: id_of(cx.key).to_owned(),
             };
-            stored::write(cx, op.into())
+            stored::write(cx, op.into()).map_err(still_in_use)
         }
         // An edit in Gravitee hides its deployed version, which an earlier run has brought.
         (Deployed::Unknown, true) | (Deployed::Nothing, false) => Ok(()),
@@ -122,6 +122,22 @@ fn deploy(cx: &mut Context<'_>, body: &AssetBody) -> Result<(), AdminError> {
                 message,
             ))
         }
+    }
+}
+
+fn still_in_use(error: AdminError) -> AdminError {
+    match error {
+        AdminError::FailedPrecondition {
+            code: code @ ErrorCode::AssetInUse,
+            message,
+            ..
+        } => {
+            let message = format!(
+                "Gravitee no longer runs it, but it stays here until no API has a step with it ({message}): remove those steps, and run again"
+            );
+            AdminError::precondition(code, message)
+        }
+        other => other,
     }
 }
 
@@ -144,7 +160,10 @@ fn is_deployed(cx: &Context<'_>, key: &ItemKey) -> Result<bool, AdminError> {
     Ok(find(cx, key)?.is_some_and(|stored| stored.value.is_deployed))
 }
 
-fn find(cx: &Context<'_>, key: &ItemKey) -> Result<Option<Resource<AssetRecord>>, AdminError> {
+pub(super) fn find(
+    cx: &Context<'_>,
+    key: &ItemKey,
+) -> Result<Option<Resource<AssetRecord>>, AdminError> {
     Ok(stored_kind(kind_of(key)).get(&cx.after, cx.environment, id_of(key))?)
 }
 

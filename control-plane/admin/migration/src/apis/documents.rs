@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::{Kind, document::API_VERSION};
+use tidegate_model::{Kind, Violation, document::API_VERSION};
 use tidegate_proto::admin::v1::ApplyResult;
 
 use crate::importer::Context;
@@ -31,8 +31,9 @@ pub(super) fn rejection<T>(result: Result<T, AdminError>) -> Result<Option<Strin
         Ok(_) => Ok(None),
         Err(AdminError::Invalid(violations)) => Ok(Some(
             violations
-                .first()
-                .map(ToString::to_string)
+                .into_iter()
+                .next()
+                .map(|it| Violation::new(it.path, it.value, it.expected).to_string())
                 .unwrap_or_default(),
         )),
         Err(error @ (AdminError::FailedPrecondition { .. } | AdminError::Exists { .. })) => {

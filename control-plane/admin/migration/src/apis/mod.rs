@@ -9,6 +9,7 @@ mod categories;
 mod documents;
 mod media;
 mod pages;
+mod protection;
 mod restrict;
 mod stored;
 #[cfg(test)]

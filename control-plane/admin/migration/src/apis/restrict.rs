@@ -10,11 +10,12 @@ use tidegate_control_admin_core::{
     environment_settings::EnvironmentSettings,
     lookup,
 };
-use tidegate_migration_item::{Exposure, PlanExposure};
+use tidegate_migration_item::{Exposure, ItemKey, ItemKind, PlanExposure};
 use tidegate_model::{Kind, api::SecurityKind, deployed_part::deployed_part};
+use tidegate_state::{ApiId, query};
 
 use super::{documents, pages, stored};
-use crate::{identity::is_reviewed_in_gravitee, importer::Context};
+use crate::{identity::is_reviewed_in_gravitee, importer::Context, objects::PAGE_MAX};
 
 /// Withdraws what Gravitee gave `before` and does not give `now`.
 pub(super) fn narrow(
@@ -23,6 +24,16 @@ pub(super) fn narrow(
     before: &Exposure,
     now: &Exposure,
 ) -> Result<(), AdminError> {
+    let closed = BTreeSet::from_iter(
+        before
+            .plans
+            .keys()
+            .map(String::as_str)
+            .filter(|plan| !now.plans.contains_key(*plan)),
+    );
+    if !closed.is_empty() {
+        report_own_subscriptions(cx, id, &closed)?;
+    }
     if before.is_started && !now.is_started {
         stored::stop(cx, id)?;
     }
@@ -47,10 +58,47 @@ pub(super) fn narrow(
             }
         }
     })?;
-    withdraw_plans(cx, id, |plan| {
-        before.plans.contains_key(plan) && !now.plans.contains_key(plan)
-    })?;
+    withdraw_plans(cx, id, |plan| closed.contains(plan))?;
     pages::narrow(cx, id, &before.pages, &now.pages)
+}
+
+/// Reports the subscriptions that were created here, and end with the `closed` plans. They have no entries in the report.
+fn report_own_subscriptions(
+    cx: &mut Context<'_>,
+    id: &str,
+    closed: &BTreeSet<&str>,
+) -> Result<(), AdminError> {
+    let (api, mut after) = (ApiId::unchecked(id), None::<String>);
+    loop {
+        let page = query::subscriptions_of_api(
+            &cx.after,
+            cx.environment,
+            &api,
+            after.as_deref(),
+            PAGE_MAX,
+        )?;
+        for one in page.items.into_iter().map(|it| it.value) {
+            let key = ItemKey::new(ItemKind::Subscription, one.id.as_str());
+            if one.status().is_open()
+                && closed.contains(one.plan_id.as_str())
+                && cx.resolve(&key)?.is_none()
+            {
+                let application =
+                    lookup::application(&cx.after, cx.environment, &one.application_id)?
+                        .value
+                        .name;
+                let message = format!(
+                    "the {key} was created here, and ends because Gravitee has closed its plan {}: subscribe {application:?} to another plan",
+                    one.plan_id
+                );
+                cx.needs_work("subscription-ended", "plans", message);
+            }
+        }
+        if page.next.is_none() {
+            return Ok(());
+        }
+        after = page.next;
+    }
 }
 
 /// Stops an API and takes it out of the portal.

@@ -1,8 +1,16 @@
 //! Reads a stored API, and makes the changes that need no validation.
 
-use serde_json::Value;
+use std::collections::BTreeSet;
+
+use serde_json::{Value, json};
 use tidegate_control_admin_apis::{apis::state_change, deployments::historic_document};
-use tidegate_control_admin_core::{AdminError, PreparedWrite, document_text::to_bytes, lookup};
+use tidegate_control_admin_core::{
+    AdminError, DraftSummary, PreparedWrite, claims,
+    definition::{PlanStage, set_fields, text},
+    document_text::to_bytes,
+    lookup,
+};
+use tidegate_sealing::{PropertyRef, SealingKey};
 use tidegate_state::{ApiId, ApiRecord, Op, op::PutApi, query};
 
 use crate::importer::Context;
@@ -52,10 +60,69 @@ pub(super) fn stop(cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
     write(cx, op.into())
 }
 
+/// Starts the deployed version, unless it has a plan that was closed since.
+pub(super) fn start(cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+    let record = get(cx, id)?;
+    let live = lookup::live_object(&cx.after, cx.environment, &record.id)?;
+    let (served, draft) = (lookup::plans_in(live.as_ref()), DraftSummary::of(&record)?);
+    if live.is_none()
+        || draft
+            .plans
+            .iter()
+            .any(|plan| plan.stage == PlanStage::Closed && served.contains(&plan.id))
+    {
+        return Ok(());
+    }
+    let op = state_change(cx.environment, &record.id, live, true)?;
+    write(cx, op.into())
+}
+
+/// Stops an API, and lets others take its paths and hosts.
+pub(super) fn release_listeners(cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+    stop(cx, id)?;
+    let mut record = get(cx, id)?;
+    let draft = lookup::document(&record)?;
+    record.claims.clear();
+    replace_draft(cx, record, &draft)
+}
+
+/// Takes released paths and hosts back, which applying an unchanged draft does not.
+pub(super) fn claim_listeners(cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+    let Some(mut record) = find(cx, id)?.filter(|record| record.claims.is_empty()) else {
+        return Ok(());
+    };
+    let draft = lookup::document(&record)?;
+    record.claims.extend(BTreeSet::from_iter(
+        claims::claims_of(&draft).iter().map(claims::text),
+    ));
+    match record.claims.is_empty() {
+        true => Ok(()),
+        false => replace_draft(cx, record, &draft),
+    }
+}
+
 /// Adds an operation. Observing the object has added its precondition.
 pub(super) fn write(cx: &mut Context<'_>, op: Op) -> Result<(), AdminError> {
     cx.merge(PreparedWrite {
         ops: vec![op],
         ..PreparedWrite::default()
     })
+}
+
+/// Opens the sealed properties, so that a rotation of the cluster's secrets is not taken for an edit.
+pub(super) fn opened(mut document: Value, api: &str, key: &SealingKey) -> Value {
+    for entry in document
+        .get_mut("properties")
+        .and_then(Value::as_array_mut)
+        .into_iter()
+        .flatten()
+    {
+        let fields = text(entry, "key").zip(text(entry, "value"));
+        let value = fields
+            .and_then(|(property, sealed)| key.open(PropertyRef { api, property }, sealed).ok());
+        if let Some(value) = value {
+            set_fields(entry, &json!({"value": value}));
+        }
+    }
+    document
 }

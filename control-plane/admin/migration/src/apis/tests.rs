@@ -10,14 +10,19 @@ use tidegate_control_admin_portal::{
     pages::{Pages, all_of},
 };
 use tidegate_migration_item::{
-    ApiBody, AssetBody, Body, CategoryBody, Deployed, Exposure, Item, ItemKey, ItemKind,
-    PageExposure, PlanExposure, Secret,
+    ApiBody, ApiWithdrawal, ApplicationBody, AssetBody, Body, CategoryBody, Deployed, Exposure,
+    Item, ItemKey, ItemKind, PageExposure, PlanExposure, Secret, SubscriptionBody, Withdrawal,
 };
 use tidegate_model::{ApiId, ApiObject, Kind, page::Page};
 use tidegate_proto::admin::v1::{MigrateItemResponse, migrate_item_response::Outcome};
 
 use super::{Apis, Assets, Categories, documents};
-use crate::{driver::Task, testing::Fixture};
+use crate::{
+    consumers::{Applications, Subscriptions},
+    driver::Task,
+    importer::Importer as _,
+    testing::Fixture,
+};
 
 const ID: &ApiId = &ApiId::from_static("orders");
 const KINDS: Registry = Registry(&[
@@ -61,6 +66,7 @@ fn api(edit: impl FnOnce(&mut ApiBody)) -> Item {
     let mut body = ApiBody {
         draft: Secret(draft),
         deployed: Deployed::Earlier(Secret(definition("live"))),
+        deployed_ms: Some(1),
         exposure: Exposure {
             is_started: true,
             is_published: true,
@@ -251,7 +257,7 @@ fn without_dictionary(item: Item) -> Item {
 }
 
 #[test]
-fn a_rejected_update_stops_an_api_only_if_the_command_has_foreseen_that() {
+fn a_rejected_update_stops_an_api_if_the_command_has_foreseen_that() {
     let next = without_dictionary(api(|body| {
         body.deployed = Deployed::Draft;
         body.exposure.plans.remove("gold");
@@ -316,4 +322,225 @@ fn a_file_that_gravitee_has_deleted_goes_and_an_upload_stays() {
         media::of_api(&fixture.cluster.state, ENV, ID).unwrap(),
         [mine]
     );
+}
+
+/// An API whose draft is deployed, after `edit`.
+fn deployed(edit: impl FnOnce(&mut Value)) -> Item {
+    api(|body| {
+        body.deployed = Deployed::Draft;
+        edit(&mut body.draft.0);
+    })
+}
+
+fn deny() -> Value {
+    json!({"policy": "ip-filtering", "configuration": {"blacklistIps": ["192.0.2.1"]}})
+}
+
+/// Sends both calls of a later run that expects the API to keep running.
+fn update(fixture: &mut Fixture, item: &Item) -> MigrateItemResponse {
+    fixture.restrict(&Apis, item);
+    let mut job = fixture.job(Task::Put, item);
+    job.keeps_running = true;
+    fixture.run_job(&Apis, &job)
+}
+
+fn runs(fixture: &Fixture) -> bool {
+    live(fixture).unwrap().started
+}
+
+#[test]
+fn a_rejected_update_stops_an_api_only_if_it_adds_protection() {
+    let with = |step: &Value| deployed(|it| it["flows"] = json!([{"request": [step]}]));
+    let header =
+        json!({"policy": "transform-headers", "configuration": {"removeHeaders": ["x-a"]}});
+    let plain = || deployed(|_| {});
+    for (first, next, expected) in [
+        (plain(), with(&deny()), false),
+        (
+            plain(),
+            deployed(|it| it["plans"][1]["selectionRule"] = json!("{#request.path == '/a'}")),
+            false,
+        ),
+        (plain(), with(&header), true),
+        (
+            plain(),
+            deployed(|it| it["listeners"][0]["paths"][0]["path"] = json!("/new")),
+            true,
+        ),
+        (with(&deny()), plain(), true),
+    ] {
+        let mut fixture = migrated(&first);
+        let response = update(&mut fixture, &without_dictionary(next));
+        assert_outcome(&response, Outcome::Failed);
+        assert_eq!(runs(&fixture), expected, "{response:?}");
+    }
+}
+
+#[test]
+fn a_shared_group_that_was_not_deployed_stops_its_api_only_if_it_adds_protection() {
+    let group = |steps: &Value, deployed: Deployed| {
+        let draft = Secret(
+            json!({"id": "guard", "name": "guard", "apiType": "proxy", "phase": "request", "steps": steps}),
+        );
+        item(
+            ItemKind::SharedPolicyGroup,
+            "guard",
+            Body::Asset(AssetBody { draft, deployed }),
+        )
+    };
+    let (first, step) = (
+        group(&json!([]), Deployed::Draft),
+        json!({"policy": "shared-policy-group-policy", "configuration": {"sharedPolicyGroupId": "guard"}}),
+    );
+    let mut user = deployed(|it| it["flows"] = json!([{"request": [step]}]));
+    user.needs.push(first.key.clone());
+    let mut fixture = Fixture::new(KINDS);
+    assert_outcome(&fixture.put(&Assets, &first), Outcome::Created);
+    assert_outcome(&fixture.put(&Apis, &user), Outcome::Created);
+    for (steps, expected) in [(json!([]), true), (json!([deny()]), false)] {
+        fixture.put(&Assets, &group(&steps, Deployed::Unsupported));
+        let response = update(&mut fixture, &user);
+        assert_eq!(runs(&fixture), expected, "{response:?}");
+    }
+    assert!(
+        fixture.remove(&Assets, &first.key).problems[0]
+            .message
+            .contains("remove those steps")
+    );
+}
+
+#[test]
+fn an_edited_api_starts_again_with_gravitee_unless_it_lacks_a_protection() {
+    let first = api(|_| {});
+    let mut fixture = migrated(&first);
+    fixture
+        .with(&first.key, |cx| {
+            documents::store(cx, Kind::Api, &definition("mine"))
+        })
+        .unwrap();
+    for (next, expected) in [
+        (first, true),
+        (
+            deployed(|it| it["flows"] = json!([{"request": [deny()]}])),
+            false,
+        ),
+    ] {
+        assert!(
+            update(&mut fixture, &api(|body| body.exposure.is_started = false))
+                .problems
+                .is_empty()
+        );
+        assert!(!runs(&fixture));
+        let problems = update(&mut fixture, &next).problems;
+        assert_eq!(runs(&fixture), expected, "{problems:?}");
+        assert_ne!(
+            problems
+                .iter()
+                .any(|it| it.message.contains("the ip-filtering step")),
+            expected
+        );
+        assert_eq!(draft(&fixture)["apiVersion"], "mine");
+    }
+}
+
+#[test]
+fn an_unread_api_loses_its_closed_plans_and_stops() {
+    let first = api(|_| {});
+    let mut fixture = migrated(&first);
+    for is_stopped in [false, true] {
+        let known = ApiWithdrawal {
+            is_stopped,
+            open_plans: Some(["gold".to_owned()].into()),
+            ..ApiWithdrawal::default()
+        };
+        fixture.restrict(
+            &Apis,
+            &Item::withdrawal(first.key.clone(), Withdrawal::Api(known)),
+        );
+        assert_ne!(runs(&fixture), is_stopped);
+        assert_eq!(lookup::plans_in(live(&fixture).as_ref()).len(), 1);
+    }
+}
+
+#[test]
+fn a_purged_deployment_runs_until_gravitee_deploys_another() {
+    let mut fixture = migrated(&api(|_| {}));
+    for time in [1, 2] {
+        update(
+            &mut fixture,
+            &api(|body| (body.deployed, body.deployed_ms) = (Deployed::Unknown, Some(time))),
+        );
+        assert_eq!(runs(&fixture), time == 1);
+    }
+}
+
+#[test]
+fn two_apis_exchange_paths_once_one_has_released_its_own() {
+    let at = |id: &str, path: &str| Item {
+        key: ItemKey::new(ItemKind::Api, id),
+        ..deployed(|it| {
+            it["name"] = json!(id);
+            it["listeners"][0]["paths"][0]["path"] = json!(path);
+            it["plans"] = json!([{"id": format!("{id}-free"), "name": "Free", "status": "published", "security": {"type": "key-less"}}]);
+        })
+    };
+    let release = Item::withdrawal(ItemKey::new(ItemKind::Api, "orders"), Withdrawal::Listeners);
+    let mut fixture = migrated(&at("orders", "/a"));
+    assert_outcome(&fixture.put(&Apis, &at("other", "/b")), Outcome::Created);
+    // An exchange that Gravitee takes back.
+    fixture.restrict(&Apis, &release);
+    update(&mut fixture, &at("orders", "/a"));
+    // The command finds the holder by this form.
+    let problem = update(&mut fixture, &at("other", "/a")).problems.remove(0);
+    assert!(
+        problem.path.starts_with("listeners") && problem.message.ends_with("(orders)"),
+        "{problem:?}"
+    );
+
+    fixture.restrict(&Apis, &release);
+    for next in [at("other", "/a"), at("orders", "/b")] {
+        assert_outcome(&update(&mut fixture, &next), Outcome::Updated);
+    }
+    assert!(runs(&fixture));
+}
+
+#[test]
+fn a_closed_plan_names_the_subscriptions_that_were_created_here() {
+    let mut fixture = migrated(&api(|_| {}));
+    fixture.put(
+        &Applications,
+        &item(
+            ItemKind::Application,
+            "app",
+            Body::Application(ApplicationBody::default()),
+        ),
+    );
+    let body = SubscriptionBody {
+        api_id: "orders".into(),
+        plan_id: "gold".into(),
+        application_id: "app".into(),
+        ..SubscriptionBody::default()
+    };
+    let own = item(ItemKind::Subscription, "own", Body::Subscription(body));
+    fixture
+        .with(&own.key, |cx| Subscriptions.put(cx, &own, 0))
+        .unwrap();
+    let response = fixture.restrict(
+        &Apis,
+        &api(|body| body.exposure.plans.retain(|id, _| id != "gold")),
+    );
+    assert!(response.problems[0].message.contains("subscription own"));
+}
+
+#[test]
+fn an_unchanged_api_repeats_its_differences() {
+    let (mut fixture, orders) = (
+        Fixture::new(KINDS),
+        deployed(|it| it["plans"][0]["generalConditions"] = json!("gone")),
+    );
+    for outcome in [Outcome::Created, Outcome::Unchanged] {
+        let response = fixture.put(&Apis, &orders);
+        assert_outcome(&response, outcome);
+        assert_eq!(response.notices[0].code, "no-terms");
+    }
 }

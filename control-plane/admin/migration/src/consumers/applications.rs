@@ -47,7 +47,7 @@ impl Importer for Applications {
             is_archived: body.is_archived,
         };
         validate(&record)?;
-drop_taken_client_id(cx, &mut record)?;
+        drop_taken_client_id(cx, &mut record)?;
         cx.memo = json!(Memo {
             client_id: digest(&record.client_id),
             client_certificate: digest(&body.client_certificate),
@@ -67,50 +67,71 @@ drop_taken_client_id(cx, &mut record)?;
             ),
         ] {
             if *stored != *wanted && digest(stored) == *migrated {
-stored.clear();
-*migrated = digest(stored);
-}
-}
-cx.memo = json!(memo);
-store(cx, &record)
-}
+                stored.clear();
+                *migrated = digest(stored);
+            }
+        }
+        cx.memo = json!(memo);
+        store(cx, &record)
+    }
 
-fn clear_merged(&self, body: &mut Body) {
-if let Body::Application(body) = body {
-body.client_id.clear();
-body.client_certificate.clear();
-}
-}
+    fn clear_merged(&self, body: &mut Body) {
+        if let Body::Application(body) = body {
+            body.client_id.clear();
+            body.client_certificate.clear();
+        }
+    }
 
-/// Each credential follows Gravitee's, unless it was changed here.
-fn merge(&self, cx: &mut Context<'_>, item: &Item) -> Result<(), AdminError> {
-let (body, mut memo) = (body(item)?, Memo::deserialize(&cx.memo).unwrap_or_default());
-let mut record = lookup::application(&cx.after, cx.environment, &item.key.id)?.value;
-let mut wanted = ApplicationRecord { client_id: body.client_id.clone(), client_certificate: body.client_certificate.clone(), ..record.clone() };
-if digest(&wanted.client_id) != memo.client_id {
-drop_taken_client_id(cx, &mut wanted)?;
-}
-for (field, stored, migrated, wanted) in [
-("client_id", &mut record.client_id, &mut memo.client_id, wanted.client_id),
-("client_certificate", &mut record.client_certificate, &mut memo.client_certificate, wanted.client_certificate),
-] {
-if digest(stored) == *migrated || *stored == wanted {
-*migrated = digest(&wanted);
-*stored = wanted;
-} else if digest(&wanted) != *migrated {
-cx.needs_work("edit-conflict", field, "it has changed both here and in Gravitee, and keeps its value here");
-}
-}
-validate(&record)?;
-cx.memo = json!(memo);
-store(cx, &record)
-}
+    /// Each credential follows Gravitee's, unless it was changed here.
+    fn merge(&self, cx: &mut Context<'_>, item: &Item) -> Result<(), AdminError> {
+        let (body, mut memo) = (body(item)?, Memo::deserialize(&cx.memo).unwrap_or_default());
+        let mut record = lookup::application(&cx.after, cx.environment, &item.key.id)?.value;
+        let mut wanted = ApplicationRecord {
+            client_id: body.client_id.clone(),
+            client_certificate: body.client_certificate.clone(),
+            ..record.clone()
+        };
+        if digest(&wanted.client_id) != memo.client_id {
+            drop_taken_client_id(cx, &mut wanted)?;
+        }
+        for (field, stored, migrated, wanted) in [
+            (
+                "client_id",
+                &mut record.client_id,
+                &mut memo.client_id,
+                wanted.client_id,
+            ),
+            (
+                "client_certificate",
+                &mut record.client_certificate,
+                &mut memo.client_certificate,
+                wanted.client_certificate,
+            ),
+        ] {
+            if digest(stored) == *migrated || *stored == wanted {
+                *migrated = digest(&wanted);
+                *stored = wanted;
+            } else if digest(&wanted) != *migrated {
+                cx.needs_work(
+                    "edit-conflict",
+                    field,
+                    "it has changed both here and in Gravitee, and keeps its value here",
+                );
+            }
+        }
+        validate(&record)?;
+        cx.memo = json!(memo);
+        store(cx, &record)
+    }
 
     fn close(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
         let mut record = lookup::application(&cx.after, cx.environment, id)?.value;
         record.client_id.clear();
         record.client_certificate.clear();
-cx.memo = json!(Memo { client_id: digest(""), client_certificate: digest("") });
+        cx.memo = json!(Memo {
+            client_id: digest(""),
+            client_certificate: digest("")
+        });
         store(cx, &record)
     }
 
@@ -128,20 +149,23 @@ cx.memo = json!(Memo { client_id: digest(""), client_certificate: digest("") });
     }
 }
 
-fn drop_taken_client_id(cx: &mut Context<'_>, record: &mut ApplicationRecord) -> Result<(), AdminError> {
-        if !record.client_id.is_empty()
-            && let Some(holder) =
-                tidegate_state::Applications.by_key(&cx.after, cx.environment, &record.client_id)?
-            && holder.value.id != record.id
-        {
-            let message = format!(
-                "application {:?} has the same client ID, so it is left out; change one of the two",
-                holder.value.name
-            );
-            cx.needs_work("client-id-taken", "client_id", message);
-            record.client_id.clear();
-        }
-Ok(())
+fn drop_taken_client_id(
+    cx: &mut Context<'_>,
+    record: &mut ApplicationRecord,
+) -> Result<(), AdminError> {
+    if !record.client_id.is_empty()
+        && let Some(holder) =
+            tidegate_state::Applications.by_key(&cx.after, cx.environment, &record.client_id)?
+        && holder.value.id != record.id
+    {
+        let message = format!(
+            "application {:?} has the same client ID, so it is left out; change one of the two",
+            holder.value.name
+        );
+        cx.needs_work("client-id-taken", "client_id", message);
+        record.client_id.clear();
+    }
+    Ok(())
 }
 
 /// Writes an application if it is new or has changed.

@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_subscriptions::applications::render;
 use tidegate_migration_item::{
     ApplicationBody, Body, Item, ItemKey, ItemKind, KeyBody, Secret, SubscriptionBody,
-    SubscriptionState as State,
+    SubscriptionState as State, Withdrawal,
 };
 use tidegate_proto::admin::v1::migrate_item_response::Outcome;
 use tidegate_state::{
@@ -258,4 +258,50 @@ fn creation_times_and_the_archived_status_move() {
         &subscription("s", |it| it.created_ms = Some(7)),
     );
     assert_eq!(stored(&fixture, "s").original_created_ms, Some(7));
+}
+
+#[test]
+fn an_edited_subscription_follows_pauses_and_revocations_without_a_conflict() {
+    let mut fixture = fixture();
+    migrate(&mut fixture, &subscription("s", |_| ()));
+    edit_here(&mut fixture, |record| record.keys[1].expires_ms = Some(9));
+    for (state, status) in [
+        (State::Paused, Status::Paused),
+        (State::Accepted, Status::Accepted),
+    ] {
+        assert!(migrate(&mut fixture, &subscription("s", |it| it.state = state)).is_empty());
+        assert_eq!(stored(&fixture, "s").status(), status);
+    }
+    edit_here(&mut fixture, |record| record.set_status(Status::Paused));
+    let revoked = subscription("s", |it| it.keys[0].revoked_ms = Some(7));
+    assert_eq!(
+        fixture.restrict(&Subscriptions, &revoked).notices[0].code,
+        "key-revoked"
+    );
+    assert!(migrate(&mut fixture, &revoked).is_empty());
+    assert_eq!(stored(&fixture, "s").status(), Status::Paused);
+}
+
+#[test]
+fn a_subscription_with_unread_keys_is_paused_and_keeps_them() {
+    let (mut fixture, whole) = (fixture(), subscription("s", |_| ()));
+    migrate(&mut fixture, &whole);
+    let paused = Withdrawal::Subscription {
+        state: State::Paused,
+        ending_ms: None,
+    };
+    fixture.restrict(&Subscriptions, &Item::withdrawal(whole.key.clone(), paused));
+    let record = stored(&fixture, "s");
+    assert_eq!((record.status(), record.keys.len()), (Status::Paused, 2));
+    migrate(&mut fixture, &whole);
+    assert_eq!(stored(&fixture, "s").status(), Status::Accepted);
+}
+
+#[test]
+fn a_missing_plan_is_blamed_on_its_api() {
+    let response = fixture().put(
+        &Subscriptions,
+        &subscription("s", |it| it.plan_id = "new".into()),
+    );
+    assert!(response.problems[0].message.contains("its API"));
 }

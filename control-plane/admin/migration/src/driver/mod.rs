@@ -4,6 +4,7 @@
 //! result of the commit goes back to the progress. Every transaction leaves a state from which a later call can continue.
 
 mod digest;
+mod edited;
 mod job;
 mod needs;
 mod progress;

@@ -25,7 +25,7 @@ impl Transaction<'_> {
     pub(super) fn require_assets(&self) -> Result<(), AdminError> {
         self.missing_asset()?.map_or(Ok(()), |key| {
             let message = format!("it needs {key}, which does not run here as in Gravitee; correct and deploy that, and migrate again");
-            Err(AdminError::precondition(ErrorCode::NotFound, message))
+            Err(AdminError::precondition(ErrorCode::AssetNotDeployable, message))
         })
     }
 

@@ -5,7 +5,8 @@ use std::collections::VecDeque;
 use prost::Message as _;
 use tidegate_control_admin_core::{AdminError, Committed, render};
 use tidegate_control_auth::AuthError;
-use tidegate_model::Violation;
+use tidegate_migration_item::WAITS_FOR_ASSET;
+use tidegate_model::{ErrorCode, Violation};
 use tidegate_proto::admin::v1::{MigrateItemResponse, Notice, migrate_item_response::Outcome};
 use tonic::Status;
 
@@ -128,6 +129,11 @@ fn problems(error: AdminError) -> Result<Vec<Notice>, AdminError> {
             });
             Ok(described.collect())
         }
+        AdminError::FailedPrecondition {
+            code: ErrorCode::AssetNotDeployable,
+            message,
+            ..
+        } => Ok(vec![notice(WAITS_FOR_ASSET, "", message)]),
         // The state machine's own checks are internal errors. The conversion logs their cause.
         AdminError::Internal(_) => {
             let message = format!(

@@ -11,6 +11,9 @@ use super::{
 };
 use crate::{grants::Mode, objects, record::Status};
 
+/// Maximum number of notices in a record.
+const KEPT_NOTICES_MAX: usize = 20;
+
 impl Transaction<'_> {
     /// Prepares the first transaction of a put.
     pub(super) fn put(mut self) -> Result<PreparedWrite, AdminError> {
@@ -25,6 +28,9 @@ impl Transaction<'_> {
             Local::Deleted if !overwrites => return self.finish(Outcome::DeletedHere, false),
             Local::Edited if !overwrites && !self.matches_item()? => return self.keep_edit(),
             Local::AsMigrated if self.is_up_to_date()? => {
+                for [code, path, message] in &self.record.notices {
+                    self.cx.differs(code, path, message);
+                }
                 self.reconcile_grants(mode)?;
                 let outcome = self.outcome();
                 return self.finish(outcome, false);
@@ -37,6 +43,8 @@ impl Transaction<'_> {
         let is_new = !self.has_object() && self.claim_id()?;
         self.require_objects()?;
         self.write_step(0)?;
+        let notices = self.cx.notices.iter().take(KEPT_NOTICES_MAX).cloned();
+        self.record.notices = notices.map(|it| [it.code, it.path, it.message]).collect();
         self.reconcile_grants(mode)?;
         let outcome = match is_new {
             true => Outcome::Created,
@@ -48,6 +56,8 @@ impl Transaction<'_> {
         self.record.api_id = api.map(|it| it.id.clone()).unwrap_or_default();
         self.record.id.clone_from(&item.key.id);
         self.record.name.clone_from(&item.name);
+        self.record.source = (!item.key.kind.is_shared()).then(|| job.migration.source.clone());
+        self.record.unmerged = self.unmerged_digest()?.text;
         self.record.written.clone_from(&self.digest);
         self.record.restricted.clone_from(&self.digest);
         self.local = Local::AsMigrated;
@@ -117,24 +127,6 @@ impl Transaction<'_> {
                 key.kind
             ),
         })
-    }
-
-    fn keep_edit(mut self) -> Result<PreparedWrite, AdminError> {
-        self.reconcile_grants(Mode::Full)?;
-        // Gravitee has it again, and a later removal must withdraw these grants.
-        if self.record.status == Status::Removed {
-            self.record.status = Status::Outdated;
-        }
-        if self.record.written != self.digest {
-            let key = self.cx.key;
-            let message = format!(
-                "it has changed both here and in Gravitee, so only withdrawals of access and members have moved; \
-                 `--overwrite {}/{}` takes Gravitee's version",
-                key.kind, key.id
-            );
-            self.cx.needs_work("edit-conflict", "", message);
-        }
-        self.finish(Outcome::EditedHere, false)
     }
 
     /// Returns whether storing a changed item would leave an edited object as it is. Its edit was then made in Gravitee too,

@@ -2,7 +2,7 @@
 
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
-use tidegate_migration_item::Body;
+use tidegate_migration_item::{Body, Withdrawal};
 use tidegate_proto::admin::v1::migrate_item_response::Outcome;
 use tidegate_state::StateReader;
 
@@ -53,11 +53,11 @@ pub(crate) fn prepare(
         _ if !txn.has_object() => {}
         _ if job.task == Task::Remove && txn.record.status == Status::Removed => {}
         Stage::Restrict => restrict(&mut txn)?,
+        Stage::RestrictGrants if matches!(job.item.body, Body::Withdrawal(_)) => {}
         Stage::RestrictGrants => txn.reconcile_grants(Mode::Restrict)?,
         Stage::CloseOutdated if txn.local == Local::Edited || txn.is_up_to_date()? => {}
         Stage::CloseOutdated if job.keeps_running && txn.was_active() => {
-            let message = "it keeps running its earlier version, which lacks any protection that Gravitee has added since: remove the cause and run again, or stop it";
-            txn.cx.needs_work("outdated-version", "", message);
+            keep_if_protected(&mut txn)?
         }
         // Changing the stored draft would void its review, and each run would change it back.
         Stage::CloseOutdated if txn.record.written == txn.digest => {
@@ -77,6 +77,9 @@ pub(crate) fn prepare(
 
 fn restrict(txn: &mut Transaction<'_>) -> Result<(), AdminError> {
     let job = txn.job;
+    if let Body::Withdrawal(withdrawal) = &job.item.body {
+        return withdraw(txn, withdrawal);
+    }
     // Each version is applied once, so that an operator can start here what stays stopped in Gravitee.
     if txn.record.restricted != txn.digest {
         match job.item.body {
@@ -91,6 +94,36 @@ fn restrict(txn: &mut Transaction<'_>) -> Result<(), AdminError> {
         }
     }
     txn.reconcile_grants(Mode::Restrict)
+}
+
+fn withdraw(txn: &mut Transaction<'_>, withdrawal: &Withdrawal) -> Result<(), AdminError> {
+    txn.importer
+        .withdraw(&mut txn.cx, &txn.record.local_id, withdrawal)?;
+    if txn.outcome() == Outcome::Updated || txn.cx.memo != txn.record.memo {
+        // The next whole item is applied even if it equals the last one.
+        txn.record.restricted.clear();
+        if txn.record.status == Status::Complete {
+            txn.record.status = Status::Outdated;
+        }
+    }
+    Ok(())
+}
+
+/// Lets the earlier version of a rejected object run on, unless Gravitee's is better protected.
+fn keep_if_protected(txn: &mut Transaction<'_>) -> Result<(), AdminError> {
+    let missing = txn.importer.missing_protections(&txn.cx, &txn.job.item)?;
+    if missing.is_empty() {
+        let message = "it keeps running its earlier version, to which Gravitee has added no protective step: remove the cause, and run again";
+        txn.cx.needs_work("outdated-version", "", message);
+        return Ok(());
+    }
+    let message = format!(
+        "it is stopped until its update is accepted, because its earlier version may admit requests that Gravitee now rejects with {}",
+        missing.join(", ")
+    );
+    txn.cx.needs_work("missing-protection", "", message);
+    txn.record.status = Status::Incomplete;
+    txn.importer.stop(&mut txn.cx, &txn.record.local_id)
 }
 
 fn close(txn: &mut Transaction<'_>) -> Result<(), AdminError> {

@@ -13,7 +13,7 @@ use crate::{
     consumers::Applications,
     identity::Groups,
     importer::{Context, Importer},
-    record::Records,
+    record::{Records, Source},
     testing::Fixture,
 };
 
@@ -156,7 +156,7 @@ fn an_edit_stays_until_it_is_undone_or_overwritten() {
         (Outcome::EditedHere, 0)
     );
     assert_eq!(
-        fixture.put(&Applications, &app("two")).problems[0].code,
+        fixture.put(&Rejecting::Nothing, &app("two")).problems[0].code,
         "edit-conflict"
     );
     describe(&mut fixture, "");
@@ -351,4 +351,51 @@ fn pages_have_the_records_of_one_source_and_kind() {
         assert_eq!(ids, [0, 1, 2].map(|number| format!("{name}{number}")));
         assert_eq!(second.next, None);
     }
+}
+
+#[test]
+fn a_new_client_id_reaches_an_application_with_another_edit() {
+    let mut fixture = Fixture::default();
+    fixture.put(&Applications, &app("one"));
+    describe(&mut fixture, "mine");
+    fixture.restrict(&Applications, &app("two"));
+    assert!(fixture.put(&Applications, &app("two")).problems.is_empty());
+    let record = stored(&fixture);
+    assert_eq!([record.client_id, record.description], ["two", "mine"]);
+}
+
+#[test]
+fn an_environment_takes_one_source_until_its_objects_are_gone() {
+    let mut fixture = Fixture::default();
+    fixture.source.name.push_str("old.test");
+    fixture.put(&Groups, &group("team"));
+    put(&mut fixture, &app("one"));
+    let rejection = |fixture: &Fixture, name: &str, environment: &str| {
+        let source = Source {
+            name: name.to_owned(),
+            environment: environment.to_owned(),
+            ..Source::default()
+        };
+        let records = Records {
+            source: &source,
+            environment: ENV,
+        };
+        records
+            .require_only_source(&fixture.cluster.state)
+            .err()
+            .map(|error| error.to_string())
+    };
+    assert_eq!(rejection(&fixture, "old.test", ""), None);
+    assert!(
+        rejection(&fixture, "new.test", "")
+            .unwrap()
+            .contains("--source-name old.test")
+    );
+    assert!(
+        rejection(&fixture, "old.test", "other")
+            .unwrap()
+            .ends_with("--environment")
+    );
+    fixture.cluster.write(STORED.delete_op(ENV, "app"));
+    assert_eq!(rejection(&fixture, "new.test", ""), None);
 }

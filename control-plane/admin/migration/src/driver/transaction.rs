@@ -137,6 +137,11 @@ impl<'a> Transaction<'a> {
                 let after = objects::find(&self.cx.after, self.cx.environment, key.kind, id)?;
                 stopped = self.was_active() && !after.is_some_and(|it| it.is_active);
             }
+            if self.was_active() || self.local == Local::AsMigrated {
+                self.record.is_suspended = stopped
+                    && self.local == Local::Edited
+                    && !self.job.item.body.is_active_in_gravitee();
+            }
             if self.local == Local::AsMigrated {
                 // The revisions of the overlay are not those of the log.
                 let count = self.cx.write.preconditions.len();

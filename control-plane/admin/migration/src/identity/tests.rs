@@ -123,7 +123,7 @@ fn rules(groups: &[&str]) -> Item {
         requires_review: true,
         restricted_tags: [("dmz".to_owned(), groups)].into(),
     };
-    item(ItemKind::Environment, "prod", Body::Environment(body))
+    item(ItemKind::Environment, "PROD", Body::Environment(body))
 }
 
 fn settings(fixture: &Fixture) -> Value {
@@ -135,7 +135,7 @@ fn settings(fixture: &Fixture) -> Value {
 fn reviews_that_were_turned_on_here_stay_on_and_cover_the_migration() {
     for is_own in [false, true] {
         let (mut fixture, wanted) = (Fixture::default(), rules(&["a"]));
-        fixture.source.environment.clone_from(&wanted.key.id);
+        fixture.source.environment = wanted.key.id.to_lowercase();
         fixture
             .cluster
             .put(ENVIRONMENTS, ENV, &json!({"review": is_own}));

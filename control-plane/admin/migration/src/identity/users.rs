@@ -68,6 +68,20 @@ impl Importer for Users {
         )
     }
 
+    fn clear_merged(&self, body: &mut Body) {
+        if let Body::User(body) = body {
+            body.is_disabled = false;
+        }
+    }
+
+    fn resume(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
+        let spec = UserSpec {
+            disabled: Some(false),
+            ..UserSpec::default()
+        };
+        declare(cx, id, spec)
+    }
+
     fn remove(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
         self.close(cx, id)
     }

@@ -7,5 +7,5 @@ mod subscription;
 
 pub use self::{
     key_list::{ImportedKeys, LeftBehind},
-    subscription::{Import, editable_fields, withdraw},
+    subscription::{Import, editable_fields, resume, withdraw},
 };

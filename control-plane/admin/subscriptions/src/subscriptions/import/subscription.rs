@@ -178,14 +178,18 @@ pub fn withdraw(
 }
 
 /// Prepares accepting a subscription again, if it is paused.
-pub fn resume(state: &dyn StateReader, environment: &EnvironmentId, id: &str) -> Result<PreparedWrite, AdminError> {
-let stored = lookup::subscription(state, environment, id)?;
-change(state, environment, &stored, |record| {
-if record.status() == Status::Paused {
-record.set_status(Status::Accepted);
-}
-Ok(())
-})
+pub fn resume(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    id: &str,
+) -> Result<PreparedWrite, AdminError> {
+    let stored = lookup::subscription(state, environment, id)?;
+    change(state, environment, &stored, |record| {
+        if record.status() == Status::Paused {
+            record.set_status(Status::Accepted);
+        }
+        Ok(())
+    })
 }
 
 /// Returns the fields that both a person and an import can change, with a webhook's credentials in clear.
