@@ -13,6 +13,7 @@ mod data_planes;
 mod edge_id;
 mod export;
 mod geoip;
+mod job_thread;
 mod log_metrics;
 mod mark_stable;
 mod membership;

@@ -38,6 +38,7 @@ use crate::{
     edge_id::edge_id,
     export,
     geoip::GeoipDatabase,
+    job_thread::JobThread,
     log_metrics::LogMetrics,
     mark_stable,
     membership::{Credentials, Membership, RestartRequired},
@@ -120,6 +121,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let session = session(config, &member, &endpoints, boot, rejections);
     let local = Arc::new(Local {
         cache: Mutex::new(cache),
+        compiler: Mutex::new(JobThread::new("compile")),
         query_handlers: Arc::new(QueryHandlers::new(&activation, &state, query_sources)),
         activation,
         state,

@@ -4,13 +4,13 @@ use std::{
     io,
     sync::{
         Arc, Mutex, PoisonError,
-        mpsc::{self, Receiver, RecvTimeoutError, TryRecvError},
+        mpsc::{Receiver, RecvTimeoutError, TryRecvError},
     },
-    thread,
     time::Duration,
 };
 
 use super::{error::StoreError, store::Cache};
+use crate::job_thread::JobThread;
 
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -19,6 +19,7 @@ pub(super) type Write = Arc<dyn Fn(&mut Cache) -> Result<(), StoreError> + Send 
 /// A cache whose writes time out. A write that has timed out keeps running, and other writes fail until it completes.
 pub(super) struct TimeoutCache {
     cache: Arc<Mutex<Cache>>,
+    thread: JobThread,
     overdue: Option<(Write, Receiver<Result<(), StoreError>>)>,
 }
 
@@ -26,6 +27,7 @@ impl TimeoutCache {
     pub(super) fn new(cache: Cache) -> Self {
         Self {
             cache: Arc::new(Mutex::new(cache)),
+            thread: JobThread::new("cache"),
             overdue: None,
         }
     }
@@ -49,17 +51,10 @@ impl TimeoutCache {
                 return result;
             }
         }
-        let (sender, result) = mpsc::channel();
         let (cache, job) = (Arc::clone(&self.cache), Arc::clone(write));
-        thread::Builder::new()
-            .name("cache".to_owned())
-            .spawn(move || {
-                sender
-                    .send(job(&mut cache
-                        .lock()
-                        .unwrap_or_else(PoisonError::into_inner)))
-                    .is_ok()
-            })?;
+        let result = self
+            .thread
+            .submit(move || job(&mut cache.lock().unwrap_or_else(PoisonError::into_inner)))?;
         result
             .recv_timeout(WRITE_TIMEOUT)
             .unwrap_or_else(|error| match error {

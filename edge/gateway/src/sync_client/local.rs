@@ -1,21 +1,19 @@
 //! The local state that the effects of the session change.
 
 use std::{
-    panic::resume_unwind,
     sync::{Arc, Mutex, PoisonError},
-    thread,
     time::Instant as Clock,
 };
 
 use bytes::Bytes;
-use tidegate_edge_core::outbound::lower_priority;
 use tidegate_proto::sync::v1::RelayedEdge;
-use tidegate_sync::edge::{Alarm, AlarmCode, Input, MinRevisions, Preparation};
+use tidegate_sync::edge::{Alarm, AlarmCode, Input, MinRevisions, ObjectRejection, Preparation};
 use tidegate_view::VerifiedView;
 
 use crate::{
     activation::{Activation, Trigger},
     cache::{Cache, CacheWriter, Part, StoreError},
+    job_thread::JobThread,
     node_state::NodeState,
     query_handlers::QueryHandlers,
     quota::SharedCounters,
@@ -27,6 +25,7 @@ use crate::{
 pub(crate) struct Local {
     pub(crate) cache: Mutex<CacheWriter>,
     pub(crate) activation: Arc<Activation>,
+    pub(crate) compiler: Mutex<JobThread>,
     pub(crate) state: Arc<NodeState>,
     pub(crate) query_handlers: Arc<QueryHandlers>,
     /// Shared counters, if the control plane is the store; their IDs depend on the pepper.
@@ -95,6 +94,22 @@ impl Local {
         });
     }
 
+    /// Compiles `view` on a thread of lower priority, if one can be started; `None` if it panicked there. A compilation
+    /// may pass over all APIs, and requests must not wait for it.
+    fn compile(&self, view: &Arc<VerifiedView>) -> Option<Vec<ObjectRejection>> {
+        let (activation, view) = (Arc::clone(&self.activation), Arc::clone(view));
+        let job = move || activation.prepare(&view, Trigger::Update);
+        let mut compiler = self.compiler.lock().unwrap_or_else(PoisonError::into_inner);
+        let Ok(result) = compiler.submit(job.clone()) else {
+            return Some(job());
+        };
+        let rejections = result.recv().ok();
+        if rejections.is_none() {
+            tracing::error!("applying the configuration panicked");
+        }
+        rejections
+    }
+
     /// Writes one part of the cache. A failure does not stop an update, because a revoked key must stop working: it
     /// raises an alarm, and the write is retried.
     pub(crate) fn store(
@@ -138,12 +153,12 @@ pub(super) async fn prepare(local: Arc<Local>, preparation: Preparation) -> Inpu
         let view = Arc::clone(&preparation.view);
         working.write_cache(|writer| writer.store_view(preparation));
         working.store_candidates(&view);
-        let rejections = behind_workers(|| working.activation.prepare(&view, Trigger::Update));
+        let rejections = working.compile(&view)?;
         working.store_candidates(&view);
         working.store_last_known_good();
-        rejections
+        Some(rejections)
     });
-    let Some(rejections) = rejections.await else {
+    let Some(rejections) = rejections.await.flatten() else {
         local
             .state
             .record_rejected_view(AlarmCode::Incompatible.as_str());
@@ -172,23 +187,6 @@ pub(super) async fn activate(
     })
     .await;
     Input::Activated
-}
-
-/// Runs `work` on a thread of lower priority, if one can be started. A compilation may pass over all APIs, and requests must not
-/// wait for it.
-fn behind_workers<T: Send>(work: impl Fn() -> T + Sync) -> T {
-    thread::scope(|scope| {
-        let started = thread::Builder::new()
-            .name("compile".to_owned())
-            .spawn_scoped(scope, || {
-                lower_priority();
-                work()
-            });
-        started.map_or_else(
-            |_error| work(),
-            |thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic)),
-        )
-    })
 }
 
 /// Runs `work` off the runtime; `None` if it panicked, which is logged.
