@@ -157,7 +157,7 @@ impl DataPlane for HttpDataPlane {
         let [http, https] = SERVER_IDS;
         let listens = |id: &str| id == http || (id == https && self.settings.https.is_some());
         let snapshot = self.live.load();
-        let apis = snapshot.iter().flat_map(|it| it.apis());
+        let apis = snapshot.iter().flat_map(|it| it.apis().iter());
         let faults = apis.filter_map(|served| {
             let api = &served.api;
             let fault = match api.lacks_server(listens) {

@@ -25,12 +25,18 @@ pub(crate) fn compile_changes(
     let shared = SharedResources::read(snapshot, Some(&previous.shared), node, &mut rejected);
     let compiled = compile_apis(snapshot, Some(previous), node, &shared, &mut rejected);
     let compiled: HashMap<_, _> = compiled.iter().map(|it| (it.api.id.as_str(), it)).collect();
-    let (mut apis, mut background) = (previous.apis.to_vec(), previous.background.clone());
+    let (mut apis, mut background) = (previous.apis.clone(), previous.background.clone());
     let mut routes = RouteChanges::default();
+    let mut generation = Arc::clone(&previous.generation);
     for id in ids {
         let new = compiled.get(id.as_str()).copied();
         let (position, old) = replace(&mut apis, id, new);
         background.replace(id, new);
+        if old.as_ref().is_some_and(|it| !it.is_unavailable)
+            && new.is_none_or(|it| it.is_unavailable)
+        {
+            generation = Arc::default();
+        }
         routes.record(position, old, new.cloned());
     }
     let routes = routes.apply(&previous.routes, &apis);
@@ -40,7 +46,8 @@ pub(crate) fn compile_changes(
         revision: snapshot.revision,
         root: snapshot.root,
         environment: snapshot.environment.clone(),
-        apis: apis.into(),
+        apis,
+        generation,
         background,
         routes,
         hasher: Arc::clone(&previous.hasher),

@@ -14,7 +14,7 @@ use super::{
     CompiledSnapshot, ServedApi, api,
     incremental::{digest_of, index_subscriptions},
     routes::Routes,
-    snapshot::{BackgroundApis, Source},
+    snapshot::{ApiList, BackgroundApis, Source},
 };
 
 /// Compiles a draft against the shared objects of the `active` configuration, instrumented with
@@ -55,6 +55,7 @@ pub(crate) fn compile_draft(
         None,
         &shared,
     )];
+    let apis = ApiList::of(&apis);
     let routes = Routes::reuse_or_build(&apis, None);
     if let Some(conflict) = routes.conflicts.first() {
         return Err(ApiRejection {
@@ -67,8 +68,9 @@ pub(crate) fn compile_draft(
         revision: active.revision,
         root: active.root,
         environment: active.environment.clone(),
-        background: BackgroundApis::default(),
-        apis: apis.into(),
+        background: BackgroundApis::of(&[]),
+        apis,
+        generation: Arc::default(),
         routes,
         hasher: Arc::clone(&active.hasher),
         pepper_digest: active.pepper_digest,

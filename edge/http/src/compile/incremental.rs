@@ -16,7 +16,7 @@ use tidegate_model::{ApiObject, ConfigSnapshot, ObjectKind, SubscriptionObject};
 use super::{
     api::{CompiledApi, compile_api, compile_unavailable},
     routes::Routes,
-    snapshot::{BackgroundApis, CompiledSnapshot, ServedApi, Source, position_of},
+    snapshot::{ApiList, BackgroundApis, CompiledSnapshot, ServedApi, Source, position_of},
 };
 
 /// A compiled configuration and the objects that were rejected.
@@ -31,21 +31,21 @@ pub struct Compilation {
 /// Cursor over the previous configuration's APIs. Both configurations are sorted by ID, so the next
 /// lookup usually hits the next element.
 struct ApiCursor<'p> {
-    apis: &'p [Arc<ServedApi>],
+    apis: Option<&'p ApiList>,
     next: usize,
 }
 
 impl<'p> ApiCursor<'p> {
     fn find(&mut self, object: &Arc<ApiObject>) -> Option<&'p Arc<ServedApi>> {
-        let id = object.id.as_str();
-        let position = match self.apis.get(self.next) {
+        let (apis, id) = (self.apis?, object.id.as_str());
+        let position = match apis.get(self.next) {
             Some(next) if next.source.is_same_object(object) || next.api.id.as_str() == id => {
                 self.next
             }
-            _ => position_of(self.apis, id)?,
+            _ => position_of(apis, id)?,
         };
         self.next = position + 1;
-        self.apis.get(position)
+        apis.get(position)
     }
 }
 
@@ -72,12 +72,10 @@ pub fn compile(
         &mut rejected,
     );
     let mut apis = compile_apis(snapshot, previous, node, &shared, &mut rejected);
-    if !have_same_ids(
-        &apis,
-        previous.map(CompiledSnapshot::apis).unwrap_or_default(),
-    ) {
+    if !previous.is_some_and(|previous| have_same_ids(&apis, previous.apis())) {
         apis.sort_by(|left, right| left.api.id.cmp(&right.api.id));
     }
+    let (background, apis) = (BackgroundApis::of(&apis), ApiList::of(&apis));
     let routes = Routes::reuse_or_build(&apis, previous);
     rejected.extend_from_slice(&routes.conflicts);
     let later = snapshot.shared.rotated_keys.peppers.expose();
@@ -90,8 +88,9 @@ pub fn compile(
         revision: snapshot.revision,
         root: snapshot.root,
         environment: snapshot.environment.clone(),
-        background: BackgroundApis::of(&apis),
-        apis: apis.into(),
+        background,
+        apis,
+        generation: Arc::default(),
         routes,
         hasher,
         pepper_digest,
@@ -111,7 +110,7 @@ pub(super) fn compile_apis(
     let mut subscriptions = by_api(&snapshot.subscriptions);
     let mut apis = Vec::with_capacity(snapshot.apis.len());
     let mut cursor = ApiCursor {
-        apis: previous.map(CompiledSnapshot::apis).unwrap_or_default(),
+        apis: previous.map(CompiledSnapshot::apis),
         next: 0,
     };
     for object in snapshot.apis.iter().filter(|object| object.started) {
@@ -140,8 +139,8 @@ pub(super) fn compile_apis(
 }
 
 /// Whether both lists have the same APIs in the same order. It reads only the entries that differ.
-fn have_same_ids(apis: &[Arc<ServedApi>], others: &[Arc<ServedApi>]) -> bool {
-    let mut pairs = apis.iter().zip(others);
+fn have_same_ids(apis: &[Arc<ServedApi>], others: &ApiList) -> bool {
+    let mut pairs = apis.iter().zip(others.iter());
     apis.len() == others.len()
         && pairs.all(|(one, other)| Arc::ptr_eq(one, other) || one.api.id == other.api.id)
 }

@@ -7,6 +7,7 @@
 mod api;
 mod backend;
 mod changes;
+mod chunked_list;
 mod draft;
 mod incremental;
 mod llm;
@@ -18,11 +19,12 @@ mod routes;
 mod shared_tests;
 mod snapshot;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 pub use self::{
     api::CompiledApi,
     backend::Backend,
+    chunked_list::ChunkedList,
     incremental::{Compilation, compile},
     snapshot::{CompiledSnapshot, ServedApi},
 };

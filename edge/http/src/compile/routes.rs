@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tidegate_edge_core::compile::ObjectRejection;
 use tidegate_model::ObjectKind;
 
-use super::{CompiledSnapshot, ServedApi};
+use super::{CompiledSnapshot, ServedApi, snapshot::ApiList};
 use crate::routing::{self, BoundAcceptor, Duplicate, Routers};
 
 /// With more changed APIs, building the routers costs less than editing them.
@@ -21,19 +21,16 @@ pub(super) struct Routes {
 
 impl Routes {
     /// Reuses the routes of `previous` if `apis` have the same ones; otherwise builds them.
-    pub(super) fn reuse_or_build(
-        apis: &[Arc<ServedApi>],
-        previous: Option<&CompiledSnapshot>,
-    ) -> Arc<Self> {
+    pub(super) fn reuse_or_build(apis: &ApiList, previous: Option<&CompiledSnapshot>) -> Arc<Self> {
         match previous.filter(|previous| have_same_acceptors(apis, previous.apis())) {
             Some(previous) => Arc::clone(&previous.routes),
             None => Arc::new(Self::build(apis)),
         }
     }
 
-    fn build(apis: &[Arc<ServedApi>]) -> Self {
+    fn build(apis: &ApiList) -> Self {
         let acceptors = (0_u32..)
-            .zip(apis)
+            .zip(apis.iter())
             .flat_map(|(number, served)| bound(served, number));
         let (routers, duplicates) = routing::build(&acceptors.collect::<Vec<_>>());
         let conflicts = duplicates.iter().filter_map(|lost| conflict(apis, lost));
@@ -67,7 +64,7 @@ impl RouteChanges {
     }
 
     /// Returns the routes of `apis`, which these changes have led to.
-    pub(super) fn apply(&self, previous: &Arc<Routes>, apis: &[Arc<ServedApi>]) -> Arc<Routes> {
+    pub(super) fn apply(&self, previous: &Arc<Routes>, apis: &ApiList) -> Arc<Routes> {
         if self.0.is_empty() {
             return Arc::clone(previous);
         }
@@ -106,7 +103,7 @@ fn bound(served: &ServedApi, target: u32) -> impl Iterator<Item = BoundAcceptor<
 }
 
 /// Returns the rejection for the API that lost a path conflict.
-fn conflict(apis: &[Arc<ServedApi>], lost: &Duplicate) -> Option<ObjectRejection> {
+fn conflict(apis: &ApiList, lost: &Duplicate) -> Option<ObjectRejection> {
     let api = |number: u32| apis.get(number as usize).map(|served| &served.api);
     let (loser, holder) = (api(lost.loser)?, api(lost.holder)?);
     let acceptor = loser.acceptors.iter().find(|acceptor| {
@@ -123,10 +120,10 @@ fn conflict(apis: &[Arc<ServedApi>], lost: &Duplicate) -> Option<ObjectRejection
 }
 
 /// Whether both lists have the same APIs with the same acceptors.
-fn have_same_acceptors(apis: &[Arc<ServedApi>], others: &[Arc<ServedApi>]) -> bool {
+fn have_same_acceptors(apis: &ApiList, others: &ApiList) -> bool {
     let is_same = |(one, other): (&Arc<ServedApi>, &Arc<ServedApi>)| {
         Arc::ptr_eq(one, other)
             || one.api.id == other.api.id && one.api.acceptors == other.api.acceptors
     };
-    apis.len() == others.len() && apis.iter().zip(others).all(is_same)
+    apis.len() == others.len() && apis.iter().zip(others.iter()).all(is_same)
 }

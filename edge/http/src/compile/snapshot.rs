@@ -10,8 +10,11 @@ use tidegate_edge_core::{
 use tidegate_model::{ApiObject, Epoch, Revision, SubscriptionObject};
 use tidegate_policy::ApiInfo;
 
-use super::{api::CompiledApi, routes::Routes};
+use super::{api::CompiledApi, chunked_list::ChunkedList, routes::Routes};
 use crate::routing::Routers;
+
+/// APIs, sorted by ID.
+pub(super) type ApiList = ChunkedList<Arc<ServedApi>>;
 
 /// One configuration, ready to serve. Immutable; shared by all workers.
 #[derive(Debug)]
@@ -24,8 +27,10 @@ pub struct CompiledSnapshot {
     pub root: [u8; 32],
     /// Environment of the view.
     pub environment: String,
-    /// Sorted by ID. An unchanged API shares its entry with the previous configuration.
-    pub(super) apis: Box<[Arc<ServedApi>]>,
+    /// An unchanged API shares its entry with the previous configuration.
+    pub(super) apis: ApiList,
+    /// Shared by successive configurations for as long as no API stops being served.
+    pub(super) generation: Arc<()>,
     pub(super) background: BackgroundApis,
     pub(super) routes: Arc<Routes>,
     pub(super) hasher: Arc<ApiKeyHasher>,
@@ -34,12 +39,12 @@ pub struct CompiledSnapshot {
 }
 
 /// The APIs that have work apart from requests, so that its tasks need not pass over all APIs.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub(super) struct BackgroundApis {
     /// Those whose webhooks this edge can deliver.
-    push: Vec<Arc<ServedApi>>,
+    push: ApiList,
     /// Those with health checks or discovery.
-    watched: Vec<Arc<ServedApi>>,
+    watched: ApiList,
 }
 
 impl BackgroundApis {
@@ -49,8 +54,9 @@ impl BackgroundApis {
     }
 
     pub(super) fn of(apis: &[Arc<ServedApi>]) -> Self {
-        let those =
-            |has: fn(&ServedApi) -> bool| apis.iter().filter(|it| has(it)).cloned().collect();
+        let those = |has: fn(&ServedApi) -> bool| {
+            ApiList::of(&Vec::from_iter(apis.iter().filter(|it| has(it)).cloned()))
+        };
         Self {
             push: those(|it| it.can_push),
             watched: those(|it| it.is_watched),
@@ -143,7 +149,7 @@ impl Source {
 impl CompiledSnapshot {
     /// The served APIs, indexed by router target.
     #[must_use]
-    pub fn apis(&self) -> &[Arc<ServedApi>] {
+    pub fn apis(&self) -> &ChunkedList<Arc<ServedApi>> {
         &self.apis
     }
 
@@ -179,28 +185,35 @@ impl CompiledSnapshot {
     }
 
     /// The APIs with health checks or discovery.
-    pub(crate) fn watched_apis(&self) -> &[Arc<ServedApi>] {
-        &self.background.watched
+    pub(crate) fn watched_apis(&self) -> impl Iterator<Item = &Arc<ServedApi>> {
+        self.background.watched.iter()
     }
 
     /// Returns the watched entries that only `before` has, and those that only this configuration has.
     pub(crate) fn watched_changes<'s>(&'s self, before: &'s Self) -> [Vec<&'s ServedApi>; 2] {
-        let (mut old, mut new) = (before.watched_apis(), self.watched_apis());
+        let mut old = before.watched_apis().peekable();
+        let mut new = self.watched_apis().peekable();
         let (mut removed, mut added) = (Vec::new(), Vec::new());
-        while let ([one, old_rest @ ..], [other, new_rest @ ..]) = (old, new) {
+        while let (Some(&one), Some(&other)) = (old.peek(), new.peek()) {
             if Arc::ptr_eq(one, other) {
-                (old, new) = (old_rest, new_rest);
+                old.next();
+                new.next();
             } else if one.api.id <= other.api.id {
                 removed.push(&**one);
-                old = old_rest;
+                old.next();
             } else {
                 added.push(&**other);
-                new = new_rest;
+                new.next();
             }
         }
-        removed.extend(old.iter().map(Arc::as_ref));
-        added.extend(new.iter().map(Arc::as_ref));
+        removed.extend(old.map(Arc::as_ref));
+        added.extend(new.map(Arc::as_ref));
         [removed, added]
+    }
+
+    /// Whether this configuration is known to serve every API that an `earlier` one serves.
+    pub(crate) fn serves_all_of(&self, earlier: &Self) -> bool {
+        Arc::ptr_eq(&self.generation, &earlier.generation)
     }
 
     pub(crate) fn position(&self, id: &str) -> Option<usize> {
@@ -212,21 +225,24 @@ impl CompiledSnapshot {
     }
 }
 
-/// Returns the index of an API in a list sorted by ID.
-pub(super) fn position_of(apis: &[Arc<ServedApi>], id: &str) -> Option<usize> {
+/// Returns the index of an API.
+pub(super) fn position_of(apis: &ApiList, id: &str) -> Option<usize> {
     apis.binary_search_by(|served| served.api.id.as_str().cmp(id))
         .ok()
 }
 
-/// Sets or removes an API in a list sorted by ID, and returns its index and its old entry.
+/// Sets or removes an API, and returns its index and its old entry.
 pub(super) fn replace(
-    apis: &mut Vec<Arc<ServedApi>>,
+    apis: &mut ApiList,
     id: &str,
     new: Option<&Arc<ServedApi>>,
 ) -> (usize, Option<Arc<ServedApi>>) {
-    let range = match apis.binary_search_by(|served| served.api.id.as_str().cmp(id)) {
-        Ok(index) => index..index + 1,
-        Err(index) => index..index,
+    let (range, old) = match apis.binary_search_by(|served| served.api.id.as_str().cmp(id)) {
+        Ok(index) => (index..index + 1, apis.get(index).cloned()),
+        Err(index) => (index..index, None),
     };
-    (range.start, apis.splice(range, new.cloned()).next())
+    if old.as_ref().map(Arc::as_ptr) != new.map(Arc::as_ptr) {
+        apis.splice(range.clone(), new.cloned());
+    }
+    (range.start, old)
 }

@@ -14,7 +14,7 @@ use tidegate_model::{
 
 use super::{Compilation, CompiledSnapshot, compile};
 
-pub(super) fn node(tags: &[&str]) -> NodeInfo {
+pub(crate) fn node(tags: &[&str]) -> NodeInfo {
     NodeInfo {
         id: "edge".to_owned(),
         tags: TagSelector::parse(tags).unwrap(),
@@ -28,7 +28,7 @@ pub(super) fn node(tags: &[&str]) -> NodeInfo {
     }
 }
 
-pub(super) fn definition(id: &str, path: &str) -> Value {
+pub(crate) fn definition(id: &str, path: &str) -> Value {
     json!({
         "id": id, "name": id, "apiVersion": "1", "type": "proxy",
         "listeners": [{"type": "http", "paths": [{"path": path}],
@@ -39,7 +39,7 @@ pub(super) fn definition(id: &str, path: &str) -> Value {
     })
 }
 
-pub(super) fn object(definition: Value) -> Arc<ApiObject> {
+pub(crate) fn object(definition: Value) -> Arc<ApiObject> {
     Arc::new(ApiObject {
         id: ApiId::parse(definition["id"].as_str().unwrap()).unwrap(),
         environment: "default".to_owned(),
@@ -76,7 +76,7 @@ fn subscription(id: &str, hash: &str) -> Arc<SubscriptionObject> {
     })
 }
 
-pub(super) fn snapshot(
+pub(crate) fn snapshot(
     apis: Vec<Arc<ApiObject>>,
     subscriptions: Vec<Arc<SubscriptionObject>>,
 ) -> ConfigSnapshot {

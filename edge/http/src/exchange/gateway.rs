@@ -140,7 +140,7 @@ impl Gateway {
     pub(super) fn current(&self) -> Rc<WorkerSnapshot> {
         let mut current = self.current.borrow_mut();
         if !self.live.is_current(current.snapshot()) {
-            *current = Rc::new(WorkerSnapshot::new(self.live.load()));
+            *current = Rc::new(current.updated(self.live.load()));
         }
         Rc::clone(&current)
     }

@@ -1,8 +1,15 @@
 //! A worker's view of the active configuration.
 
-use std::{cell::OnceCell, sync::Arc};
+use std::{
+    cell::{Cell, OnceCell},
+    collections::HashMap,
+    rc::Rc,
+    sync::Arc,
+    thread,
+};
 
 use http::header::HOST;
+use tidegate_edge_core::outbound::lower_priority;
 use tidegate_edge_transport::message::RequestParts;
 use tidegate_policy::{ApiInfo, Services, alternative_interpretations};
 
@@ -11,12 +18,20 @@ use crate::{
     metrics::{ApiCounters, WorkerMetrics},
 };
 
+/// A worker leaves a configuration with more unshared APIs to another thread to drop.
+const DROPPED_APIS_MAX: usize = 1024;
+
+/// The worker's state for one chunk of the list of APIs.
+type WorkerChunk = Rc<[OnceCell<Box<WorkerApi>>]>;
+
 /// The configuration plus the worker's lazily created state for each API: its counters, services and
 /// copies of shared metadata.
 #[derive(Debug, Default)]
 pub(super) struct WorkerSnapshot {
     snapshot: Option<Arc<CompiledSnapshot>>,
-    apis: Box<[OnceCell<Box<WorkerApi>>]>,
+    chunks: Box<[OnceCell<WorkerChunk>]>,
+    /// Whether the counters of the APIs that are no longer served have been removed.
+    has_pruned_counters: Cell<bool>,
 }
 
 #[derive(Debug)]
@@ -56,13 +71,38 @@ impl<'s> Route<'s> {
 }
 
 impl WorkerSnapshot {
-    pub(super) fn new(snapshot: Option<Arc<CompiledSnapshot>>) -> Self {
-        let count = snapshot
-            .as_ref()
-            .map_or(0, |snapshot| snapshot.apis().len());
+    /// Returns the view of a later configuration, which keeps the state of the unchanged chunks.
+    #[cold]
+    pub(super) fn updated(&self, snapshot: Option<Arc<CompiledSnapshot>>) -> Self {
+        let Some(snapshot) = snapshot else {
+            return Self::default();
+        };
+        // A removed API frees its counters for an API that has had none of its own, so all APIs look theirs up again.
+        let earlier = self
+            .snapshot
+            .as_deref()
+            .filter(|it| snapshot.serves_all_of(it));
+        let kept: HashMap<_, _> = earlier
+            .into_iter()
+            .flat_map(|it| it.apis().chunks().iter().zip(&self.chunks))
+            .filter(|(_, state)| state.get().is_some())
+            .map(|(apis, state)| (apis.as_ptr(), state))
+            .collect();
+        let chunks = snapshot
+            .apis()
+            .chunks()
+            .iter()
+            .map(|apis| {
+                kept.get(&apis.as_ptr())
+                    .copied()
+                    .cloned()
+                    .unwrap_or_default()
+            })
+            .collect();
         Self {
-            snapshot,
-            apis: (0..count).map(|_| OnceCell::new()).collect(),
+            snapshot: Some(snapshot),
+            chunks,
+            has_pruned_counters: Cell::new(earlier.is_some() && self.has_pruned_counters.get()),
         }
     }
 
@@ -99,10 +139,14 @@ impl WorkerSnapshot {
     #[inline]
     fn route_at<'s>(&'s self, index: usize, context_path: &'s str) -> Option<Route<'s>> {
         let snapshot = self.snapshot.as_deref()?;
-        let served = snapshot.apis().get(index)?;
+        let (chunk, offset) = snapshot.apis().locate(index);
+        let apis = snapshot.apis().chunks().get(chunk)?;
+        let served = apis.get(offset)?;
         let local = self
-            .apis
-            .get(index)?
+            .chunks
+            .get(chunk)?
+            .get_or_init(|| apis.iter().map(|_| OnceCell::new()).collect())
+            .get(offset)?
             .get_or_init(|| Box::new(WorkerApi::new(served)));
         Some(Route {
             served,
@@ -121,12 +165,32 @@ impl WorkerSnapshot {
         metrics: &WorkerMetrics,
     ) -> &'s Arc<ApiCounters> {
         route.local.counters.get_or_init(|| {
+            let has_pruned = self.has_pruned_counters.get();
             metrics.api(&route.served.api.id, |id| {
-                self.snapshot
-                    .as_ref()
-                    .is_some_and(|snapshot| snapshot.serves(id))
+                self.has_pruned_counters.set(true);
+                has_pruned
+                    || self
+                        .snapshot
+                        .as_ref()
+                        .is_some_and(|snapshot| snapshot.serves(id))
             })
         })
+    }
+}
+
+impl Drop for WorkerSnapshot {
+    fn drop(&mut self) {
+        if let Some(snapshot) = self.snapshot.take().and_then(Arc::into_inner)
+            && snapshot.apis().unshared_len() > DROPPED_APIS_MAX
+        {
+            // If the thread cannot be started, the configuration is dropped here.
+            let _ = thread::Builder::new()
+                .name("drop-config".to_owned())
+                .spawn(move || {
+                    lower_priority();
+                    drop(snapshot);
+                });
+        }
     }
 }
 
@@ -143,5 +207,39 @@ impl WorkerApi {
             counters: OnceCell::new(),
             services: OnceCell::new(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::compile::{
+        compile, compile_changes,
+        tests::{definition, node, object, snapshot},
+    };
+
+    #[test]
+    fn deployment_keeps_the_state_of_other_apis() {
+        let api = |id: &str| object(definition(id, &format!("/{id}")));
+        let change = |view: &WorkerSnapshot, id: &str, apis| {
+            let (changed, ids) = (snapshot(apis, Vec::new()), BTreeSet::from([id.to_owned()]));
+            let compiled = compile_changes(&changed, &ids, view.snapshot().unwrap(), &node(&[]));
+            view.updated(Some(Arc::new(compiled.snapshot)))
+        };
+        let info = |view: &WorkerSnapshot, id: &str| Arc::clone(view.route_to(id).unwrap().info);
+        let all = (10..90).map(|number| api(&format!("b{number}"))).collect();
+        let compiled = compile(&snapshot(all, Vec::new()), None, &node(&[]));
+        let first = WorkerSnapshot::default().updated(Some(Arc::new(compiled.snapshot)));
+        let before = info(&first, "b89");
+
+        let added = change(&first, "a", vec![api("a")]);
+        assert!(Arc::ptr_eq(&before, &info(&added, "b89")));
+        let replaced = change(&added, "b89", vec![object(definition("b89", "/new"))]);
+        assert!(!Arc::ptr_eq(&before, &info(&replaced, "b89")));
+        let removed = change(&added, "a", Vec::new());
+        assert!(removed.route_to("a").is_none());
+        assert!(!Arc::ptr_eq(&before, &info(&removed, "b89")));
     }
 }

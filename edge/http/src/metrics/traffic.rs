@@ -45,7 +45,7 @@ impl TrafficMetrics {
         let mut family =
             encoder.encode_descriptor(names::EDGE_PLAN_INFO, help, None, MetricType::Gauge)?;
         let (mut shares, mut count) = (Tally::default(), 0);
-        for served in snapshot.apis() {
+        for served in snapshot.apis().iter() {
             let api = served.api.id.as_str();
             for plan in served.api.security.plans() {
                 if plan.traffic.counts().is_some()
@@ -93,7 +93,7 @@ impl Collector for TrafficMetrics {
         let (mut plans, mut endpoints) = (Series::<2>::new(), Series::<3>::new());
         let (mut ejected, now_ms) = (Vec::new(), now_ms());
         let [mut plan_shares, mut endpoint_shares, mut ejected_shares] = <[Tally; 3]>::default();
-        for served in snapshot.apis() {
+        for served in snapshot.apis().iter() {
             let api = served.api.id.as_str();
             for plan in served.api.security.plans() {
                 let labels = [api, plan.info.id.as_str()];
