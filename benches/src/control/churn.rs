@@ -1,6 +1,6 @@
 //! The latency of requests while other APIs of the same edge are deployed.
 
-use std::{fmt::Write as _, thread, time::Duration};
+use std::{fmt::Write as _, path::Path, thread, time::Duration};
 
 use anyhow::ensure;
 use futures::TryStreamExt as _;
@@ -8,7 +8,12 @@ use serde_json::json;
 use tokio::runtime::Runtime;
 use tonic::transport::Channel;
 
-use super::{cluster::Cluster, definition::api, populate};
+use super::{
+    cluster::Cluster,
+    cores::{ReservedCore, run_when_idle},
+    definition::api,
+    populate,
+};
 use crate::{
     http::{Target, definition, h2load, start_site},
     page, process,
@@ -91,13 +96,16 @@ impl Benchmark for Run<'_> {
     }
 }
 
-/// Compares both in rounds and prints the results.
-pub(crate) fn measure(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
+/// Compares both in rounds and publishes the results.
+pub(crate) fn measure(runtime: &Runtime, programs: &Path, rounds: usize) -> anyhow::Result<()> {
+    let machine = page::run_info()?;
+    let core = ReservedCore::new()?;
     let variables = [("TIDEGATE_WORKERS", "1"), ("TIDEGATE_ACCESS_LOG", "off")];
     let (cluster, upstream) = (
-        Cluster::start_with(1, &["--no-sample"], &variables)?,
+        Cluster::start_from(programs, 1, &["--no-sample"], &variables)?,
         start_site(&[])?,
     );
+    core.assign(cluster.system.pid("edge-1")?)?;
     let nodes = [runtime.block_on(cluster.connect(1))?];
     runtime.block_on(populate::apis(&cluster, &nodes, APIS).try_collect::<Vec<_>>())?;
     let step = json!({"policy": "transform-headers", "configuration": {"addHeaders": [{"name": "X-Bench", "value": "yes"}]}});
@@ -119,6 +127,8 @@ pub(crate) fn measure(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
     .measure()?
     .per_second;
     let rate = format!("{:.0}", capacity / 2.0).parse()?;
+    // Otherwise the clients would measure how long they wait for the node on their own core.
+    run_when_idle(system.pid("control-1")?)?;
     let [with, without] = [Some(nodes[0].clone()), None].map(|node| Run {
         cluster: &cluster,
         runtime,
@@ -127,11 +137,11 @@ pub(crate) fn measure(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
     });
     let compared = Comparison::run(&with, &without, rounds)?;
     let mut section = format!(
-        "`make bench SUBJECT=\"control churn\"` on {}, shared by the node, the edge, the upstream and the clients.\n\n\
+        "`make bench SUBJECT=\"control churn\"` on {machine}. The edge is alone on one core. The clients, the upstream and \
+         the node share the rest, where the node has the lowest priority.\n\n\
          An edge with one worker has {APIS} APIs. One of them gets {rate} requests a second, half of what the edge can serve here. \
          Meanwhile {DEPLOYMENTS_PER_SECOND} others are deployed each second, or none; medians of {rounds} rounds of A B B A, {SECONDS} s a run.\n\n\
-         | | With deployments | Without | Ratio (range) |\n| --- | ---: | ---: | ---: |\n",
-        page::run_info()?
+         | | With deployments | Without | Ratio (range) |\n| --- | ---: | ---: | ---: |\n"
     );
     type Figure = fn(&Measurement) -> f64;
     let figures: [(&str, Figure); 3] = [
@@ -144,9 +154,9 @@ pub(crate) fn measure(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
         let (lowest, highest) = (percentile(&ratios, 0), percentile(&ratios, 100));
         writeln!(
             section,
-            "| {name} | {with:.2} | {without:.2} | {:.2} ({lowest:.2}–{highest:.2}) |",
+            "| {name} | {with:.3} | {without:.3} | {:.2} ({lowest:.2}–{highest:.2}) |",
             median(&ratios)
         )?;
     }
-    page::print("Requests during deployments", &section)
+    page::publish("Requests during deployments", &section)
 }

@@ -8,6 +8,7 @@ mod certificates;
 mod churn;
 mod cluster;
 mod commits;
+mod cores;
 mod definition;
 mod deployments;
 mod edges;

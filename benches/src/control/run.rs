@@ -77,11 +77,12 @@ pub(crate) struct Scale {
 pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
     let is_selected = |part| parts.is_empty() || parts.contains(&part);
     let programs = scale.programs.folder()?;
-    let takes_programs = |part: &Part| matches!(part, Part::Scale | Part::Deployments);
+    let takes_programs =
+        |part: &Part| matches!(part, Part::Scale | Part::Deployments | Part::Churn);
     anyhow::ensure!(
         programs == std::env::current_exe()?.with_file_name("")
             || (!parts.is_empty() && parts.iter().all(takes_programs)),
-        "--programs applies only to the parts scale and deployments"
+        "--programs applies only to the parts scale, deployments and churn"
     );
     // TLS connections use the only crypto provider that is compiled in.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
@@ -103,7 +104,7 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
         deployments::measure(&runtime, &programs, scale.deployments)?;
     }
     if is_selected(Part::Churn) {
-        churn::measure(&runtime, scale.rounds)?;
+        churn::measure(&runtime, &programs, scale.rounds)?;
     }
     if is_selected(Part::Certificates) {
         certificates::measure(&runtime, scale.rounds)?;
