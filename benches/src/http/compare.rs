@@ -27,7 +27,7 @@ use crate::{
 };
 
 /// Requests per minute, which no run reaches.
-const LIMIT: u32 = 100_000_000;
+pub(super) const LIMIT: u32 = 100_000_000;
 
 /// Options of the comparison.
 #[derive(Debug, clap::Args)]

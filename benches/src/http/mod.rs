@@ -20,6 +20,7 @@ mod report;
 mod run;
 mod setup;
 mod tracing;
+mod workers;
 mod workload;
 
 pub(crate) use api::{EndpointGroup, HttpApi};

@@ -1,6 +1,6 @@
 //! Selects and runs the HTTP benchmarks.
 
-use super::{compare, filters, instructions, tracing};
+use super::{compare, filters, instructions, tracing, workers};
 use crate::programs::Programs;
 
 /// Arguments of the subject.
@@ -25,6 +25,8 @@ enum Task {
     Tracing,
     /// Compare compression with nginx, and external authorisation with Envoy
     Filters,
+    /// Compare two workers that share a rate limit with one worker
+    Workers,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
@@ -35,5 +37,6 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         Some(Task::Instructions) => instructions::count(),
         Some(Task::Filters) => filters::compare(&arguments.options, &programs),
         Some(Task::Tracing) => tracing::compare(&programs),
+        Some(Task::Workers) => workers::compare(&arguments.options, &programs),
     }
 }
