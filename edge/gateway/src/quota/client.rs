@@ -18,7 +18,7 @@ use super::{
 };
 use crate::{config::is_control_url, membership::Credentials};
 
-/// Poll interval when there are no counters.
+/// Poll interval while no report is due.
 const IDLE_POLL_MS: u64 = 500;
 /// How long all owners may be unreachable before this edge queries any node for the current owners.
 const REDISCOVER_AFTER: Duration = Duration::from_secs(3);
@@ -111,11 +111,17 @@ impl QuotaClient {
         loop {
             let now_ms = counters.now_ms();
             let pause_ms = match counters.tokens.due_ms() {
-                Some(due_ms) => due_ms.saturating_sub(now_ms).clamp(1, REPORT_DELAY_MS_MAX),
+                Some(due_ms) => due_ms.saturating_sub(now_ms).clamp(1, IDLE_POLL_MS),
                 None => IDLE_POLL_MS,
+            };
+            let due_earlier = async {
+                // Counters that run low in the meantime share one message.
+                sleep(Duration::from_millis(REPORT_DELAY_MS_MAX)).await;
+                counters.tokens.due_before(now_ms + pause_ms).await;
             };
             tokio::select! {
                 () = counters.report_needed.notified() => {}
+                () = due_earlier => {}
                 () = sleep(Duration::from_millis(pause_ms)) => {}
                 Some(news) = self.events.1.recv() => self.handle_event(news),
                 Some(()) = self.streams.next() => {}

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
+use std::task::{Context, Poll, Waker};
 
 use ahash::RandomState;
 use tidegate_shares::may_add;
@@ -16,6 +17,8 @@ pub(super) struct TimerQueue {
     timers: BinaryHeap<Reverse<(u64, CounterId)>>,
     counters: usize,
     tenants: HashMap<TenantId, usize, RandomState>,
+    /// The task to wake if a report becomes due before this time.
+    waiter: Option<(u64, Waker)>,
 }
 
 impl TimerQueue {
@@ -56,10 +59,26 @@ impl TimerQueue {
 
     pub(super) fn schedule(&mut self, counter: CounterId, at_ms: u64) {
         self.timers.push(Reverse((at_ms, counter)));
+        self.wake_for(at_ms);
     }
 
     pub(super) fn push_urgent(&mut self, counter: CounterId) {
         self.urgent.push(counter);
+        self.wake_for(0);
+    }
+
+    fn wake_for(&mut self, due_ms: u64) {
+        if let Some((_, waker)) = self.waiter.take_if(|(at_ms, _)| due_ms < *at_ms) {
+            waker.wake();
+        }
+    }
+
+    pub(super) fn poll_due_before(&mut self, at_ms: u64, cx: &Context<'_>) -> Poll<()> {
+        if self.due_ms().is_some_and(|due_ms| due_ms < at_ms) {
+            return Poll::Ready(());
+        }
+        self.waiter = Some((at_ms, cx.waker().clone()));
+        Poll::Pending
     }
 
     /// Returns when the next report is due.
@@ -89,7 +108,35 @@ impl TimerQueue {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicBool, Ordering};
+    use std::task::Wake;
+
     use super::*;
+
+    struct Woken(AtomicBool);
+
+    impl Wake for Woken {
+        fn wake(self: Arc<Self>) {
+            self.0.store(true, Ordering::Relaxed);
+        }
+    }
+
+    #[test]
+    fn only_an_earlier_report_wakes_the_waiter() {
+        for (due_ms, is_earlier) in [(None, true), (Some(99), true), (Some(100), false)] {
+            let woken = Arc::new(Woken(AtomicBool::new(false)));
+            let waker = Waker::from(Arc::clone(&woken));
+            let (mut queue, cx) = (TimerQueue::default(), Context::from_waker(&waker));
+            assert!(queue.poll_due_before(100, &cx).is_pending());
+            match due_ms {
+                Some(due_ms) => queue.add(CounterId(1), TenantId(1), due_ms),
+                None => queue.push_urgent(CounterId(1)),
+            }
+            assert_eq!(woken.0.load(Ordering::Relaxed), is_earlier);
+            assert_eq!(queue.poll_due_before(100, &cx).is_ready(), is_earlier);
+        }
+    }
 
     #[test]
     fn floods_of_several_tenants_leave_room_for_another() {

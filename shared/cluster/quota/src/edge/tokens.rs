@@ -1,5 +1,6 @@
 //! The counters of one edge: acquiring tokens, reports and grants.
 
+use std::future::poll_fn;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
@@ -234,6 +235,11 @@ impl LeasedTokens {
     #[must_use]
     pub fn due_ms(&self) -> Option<u64> {
         self.timer_queue.lock().due_ms()
+    }
+
+    /// Waits until [`Self::due_ms`] is before `at_ms`. Only one task may wait at a time.
+    pub async fn due_before(&self, at_ms: u64) {
+        poll_fn(|cx| self.timer_queue.lock().poll_due_before(at_ms, cx)).await;
     }
 
     /// Applies a grant. Returns whether the requests waiting for the counter should retry.
