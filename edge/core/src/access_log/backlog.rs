@@ -51,16 +51,21 @@ pub struct LineInfo {
 #[derive(Debug, Default)]
 pub(super) struct Batch {
     bytes: Vec<u8>,
-    /// The length of each line in `bytes`.
+    /// The length of each line in `bytes`, without the line break that follows it.
     lines: Vec<(usize, LineInfo)>,
 }
 
 impl Batch {
+    /// Returns all lines with their line breaks.
+    pub(super) fn as_bytes(&self) -> &[u8] {
+        &self.bytes
+    }
+
     pub(super) fn lines(&self) -> impl Iterator<Item = (&[u8], LineInfo)> {
         let mut rest = &self.bytes[..];
         self.lines.iter().map(move |&(length, info)| {
-            let line;
-            (line, rest) = rest.split_at(length);
+            let line = &rest[..length];
+            rest = &rest[length + 1..];
             (line, info)
         })
     }
@@ -108,11 +113,12 @@ impl Backlog {
     /// Appends a line, unless its API's share of the backlog is full.
     pub(super) fn push(&self, line: &[u8], info: LineInfo) -> Result<(), Dropped> {
         let mut state = self.state.lock();
-        if !state.admit(info.owner, line.len()) {
+        if !state.admit(info.owner, line.len() + 1) {
             DROPPED.fetch_add(1, Ordering::Relaxed);
             return Err(Dropped);
         }
         state.batch.bytes.extend_from_slice(line);
+        state.batch.bytes.push(b'\n');
         state.batch.lines.push((line.len(), info));
         let is_due = state.batch.lines.len() == state.wake_at;
         drop(state);

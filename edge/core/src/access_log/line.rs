@@ -5,6 +5,7 @@
 
 use serde::Serialize;
 use tidegate_model::timestamp;
+use tidegate_policy::any_byte;
 
 use super::AccessRecord;
 use crate::outcome::Outcome;
@@ -63,6 +64,8 @@ pub(super) fn format(record: &AccessRecord) -> Option<Vec<u8>> {
 }
 
 /// An open JSON object. A field without a value is omitted, and names must need no escapes.
+///
+/// The methods that take a name are inlined, so that it is copied as a constant and an omitted field costs no call.
 struct Line {
     bytes: Vec<u8>,
     has_failed: bool,
@@ -90,32 +93,40 @@ impl Line {
         })
     }
 
-    #[inline]
+    #[inline(always)]
     fn name(&mut self, name: &'static str) {
         self.bytes.extend_from_slice(b",\"");
         self.bytes.extend_from_slice(name.as_bytes());
         self.bytes.extend_from_slice(b"\":");
     }
 
-    #[inline]
+    #[inline(always)]
     fn text(&mut self, name: &'static str, text: Option<&str>) {
-        match text {
-            Some(text) if !needs_escapes(text) => {
-                self.name(name);
-                self.bytes.push(b'"');
-                self.bytes.extend_from_slice(text.as_bytes());
-                self.bytes.push(b'"');
-            }
-            _ => self.value(name, text),
+        if let Some(text) = text {
+            self.name(name);
+            self.quote(text);
         }
     }
 
-    #[inline]
+    #[inline(always)]
     fn value(&mut self, name: &'static str, value: Option<impl Serialize>) {
         if let Some(value) = value {
             self.name(name);
-            self.has_failed |= serde_json::to_writer(&mut self.bytes, &value).is_err();
+            self.serialize(&value);
         }
+    }
+
+    fn quote(&mut self, text: &str) {
+        if needs_escapes(text) {
+            return self.serialize(&text);
+        }
+        self.bytes.push(b'"');
+        self.bytes.extend_from_slice(text.as_bytes());
+        self.bytes.push(b'"');
+    }
+
+    fn serialize(&mut self, value: &impl Serialize) {
+        self.has_failed |= serde_json::to_writer(&mut self.bytes, value).is_err();
     }
 
     fn end(mut self) -> Option<Vec<u8>> {
@@ -125,9 +136,8 @@ impl Line {
 }
 
 fn needs_escapes(text: &str) -> bool {
-    // Without an early exit, the compiler checks many bytes at once.
-    text.bytes().fold(false, |found, byte| {
-        found | (byte < b' ') | (byte == b'"') | (byte == b'\\')
+    any_byte(text.as_bytes(), |byte| {
+        (byte < b' ') | (byte == b'"') | (byte == b'\\')
     })
 }
 

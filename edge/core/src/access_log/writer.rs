@@ -30,6 +30,10 @@ impl Outputs {
     /// Passes on every line, even after a failure, and flushes.
     fn write(&mut self, batch: &Batch) -> io::Result<()> {
         let masker = masker();
+        if let (None, None, Some(output)) = (&masker, &self.export, &mut self.output) {
+            let written = output.writer().write_all(batch.as_bytes());
+            return written.and(output.flush());
+        }
         let mut written = Ok(());
         for (line, info) in batch.lines() {
             let line = str::from_utf8(line).map_err(io::Error::other)?;
@@ -70,11 +74,15 @@ impl Output {
         }
     }
 
-    fn write(&mut self, line: &str) -> io::Result<()> {
-        let writer: &mut dyn Write = match self {
+    fn writer(&mut self) -> &mut dyn Write {
+        match self {
             Output::Stdout(writer) => writer,
             Output::File { file, .. } => file,
-        };
+        }
+    }
+
+    fn write(&mut self, line: &str) -> io::Result<()> {
+        let writer = self.writer();
         writer.write_all(line.as_bytes())?;
         writer.write_all(b"\n")
     }

@@ -98,7 +98,7 @@ pub(super) struct PendingRecord {
     usage: Option<Rc<UsageAccount>>,
     capture: Option<Box<Capture>>,
     reporting: Option<Box<Reporting>>,
-    log: Option<AccessLog>,
+    log: Option<Rc<AccessLog>>,
     /// Whether the access log gets it even if it does not fail.
     is_selected: bool,
     metrics: Arc<WorkerMetrics>,
@@ -110,7 +110,7 @@ impl PendingRecord {
     /// Creates a pending record with nothing that policies have added.
     pub(super) fn new(
         record: Box<AccessRecord>,
-        log: Option<&AccessLog>,
+        log: Option<&Rc<AccessLog>>,
         metrics: &Arc<WorkerMetrics>,
     ) -> Self {
         Self {
@@ -192,7 +192,7 @@ pub(super) struct ShortRecord {
     pub(super) api: String,
     pub(super) status: StatusCode,
     pub(super) started: Instant,
-    pub(super) log: Option<AccessLog>,
+    pub(super) log: Option<Rc<AccessLog>>,
     pub(super) usage: Option<Rc<UsageAccount>>,
     pub(super) metrics: Arc<WorkerMetrics>,
     pub(super) node: Arc<NodeInfo>,
@@ -226,7 +226,11 @@ pub(super) fn millis(duration: Duration) -> f64 {
 }
 
 pub(super) fn lossy(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
+    // The strict check reads whole words, and the lossy one single bytes.
+    match str::from_utf8(bytes) {
+        Ok(text) => text.to_owned(),
+        Err(_) => String::from_utf8_lossy(bytes).into_owned(),
+    }
 }
 
 pub(super) fn version(version: Version) -> &'static str {

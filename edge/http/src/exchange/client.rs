@@ -45,14 +45,29 @@ impl Default for AnonymousClients {
 impl AnonymousClients {
     /// The client of an address.
     pub(super) fn get(&mut self, address: IpAddr) -> &AnonymousClient {
-        let hash = usize::try_from(self.hasher.hash_one(address) & 0xffff).unwrap_or(0);
-        let slot = &mut self.slots[hash % SLOTS];
+        let index = self.index(address);
+        let slot = &mut self.slots[index];
         if slot.as_ref().is_some_and(|(cached, _)| *cached != address) {
             *slot = None;
         }
         &slot
             .get_or_insert_with(|| (address, AnonymousClient::new(address)))
             .1
+    }
+
+    /// Returns an address as text. Copying that of a cached client is much cheaper than formatting it.
+    pub(super) fn address_text(&self, address: IpAddr) -> String {
+        match &self.slots[self.index(address)] {
+            Some((cached, client)) if *cached == address => {
+                client.subscription.id.as_str().to_owned()
+            }
+            _ => address.to_string(),
+        }
+    }
+
+    #[inline]
+    fn index(&self, address: IpAddr) -> usize {
+        usize::try_from(self.hasher.hash_one(address) & 0xffff).unwrap_or(0) % SLOTS
     }
 }
 
@@ -119,6 +134,17 @@ mod tests {
         let other = identifiers.get("127.0.0.2".parse().unwrap()).clone();
         assert_ne!(other.identifier, expected);
         assert_eq!(other.subscription.id.as_str(), "127.0.0.2");
+    }
+
+    #[test]
+    fn an_address_has_the_same_text_with_and_without_the_cache() {
+        let mut clients = AnonymousClients::default();
+        for last in 0..1000_u16 {
+            let address = IpAddr::from([0x2001, 0xdb8, 0, 0, 0, 0, 0, last]);
+            assert_eq!(clients.address_text(address), address.to_string());
+            clients.get(address);
+            assert_eq!(clients.address_text(address), address.to_string());
+        }
     }
 
     #[test]

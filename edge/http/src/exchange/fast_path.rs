@@ -382,7 +382,7 @@ impl<'a> FastPath<'a> {
         let endpoint = called.and_then(|(endpoint, _)| {
             let path = path_info(self.route.context_path, path);
             let (uri, _) = upstream_target(&endpoint.path, path, None)?;
-            Some(endpoint.target.origin() + uri.path())
+            Some(endpoint.target.url(uri.path()))
         });
         let address = correlation.address.to_string();
         let mut record = Box::new(AccessRecord {

@@ -41,7 +41,8 @@ pub struct Gateway {
     pub(super) clients: RefCell<AnonymousClients>,
     pub(super) metrics: Arc<WorkerMetrics>,
     pub(super) no_api: Arc<ApiCounters>,
-    pub(super) access_log: Option<AccessLog>,
+    /// Requests clone the `Rc`, because all workers share the reference count of the log itself.
+    pub(super) access_log: Option<Rc<AccessLog>>,
     pub(super) analytics: Option<Recorder>,
     /// Whether the access log or analytics may take the record of a request.
     pub(super) has_records: bool,
@@ -130,7 +131,7 @@ impl Gateway {
             metrics: parts.metrics,
             has_records: parts.access_log.is_some()
                 || analytics.as_ref().is_some_and(Recorder::logs),
-            access_log: parts.access_log,
+            access_log: parts.access_log.map(Rc::new),
             analytics,
             context,
         }

@@ -92,7 +92,7 @@ struct Line {
 
 /// Checks the line at the front of `rest`: a token, a colon, a value without control characters, CR
 /// LF. Returns `None` if it is invalid; [`line_error`] then gives the reason.
-#[inline]
+#[inline(always)]
 fn parse_line(rest: &[u8]) -> Option<Line> {
     let mut name_len = usual_name_length(rest);
     let has_unusual_name = rest.get(name_len) != Some(&b':');

@@ -250,6 +250,12 @@ impl UpstreamTarget {
 
     /// Returns the scheme and the authority as a URL, for logs.
     pub fn origin(&self) -> String {
+        self.url("")
+    }
+
+    /// Returns the [origin](Self::origin) followed by `path`.
+    #[must_use]
+    pub fn url(&self, path: &str) -> String {
         let scheme = match self.options().tls {
             Some(_) => "https://",
             None => "http://",
@@ -257,6 +263,7 @@ impl UpstreamTarget {
         [
             scheme,
             &String::from_utf8_lossy(self.authority().as_bytes()),
+            path,
         ]
         .concat()
     }

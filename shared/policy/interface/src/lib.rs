@@ -6,6 +6,7 @@
 #![warn(missing_docs)]
 
 pub mod budget;
+mod byte_search;
 mod chain;
 mod check;
 mod compression;
@@ -35,6 +36,7 @@ mod stated_limit;
 #[cfg(test)]
 mod testing;
 
+pub use byte_search::any_byte;
 pub use chain::{Chain, CompiledStep, StepTracer};
 pub use check::{BudgetInfo, Check, Placement, StepReport};
 pub use compression::{Coding, Compression};

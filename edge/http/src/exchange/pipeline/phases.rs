@@ -1,6 +1,9 @@
 //! The order of a request's phases.
 
-use std::{pin::pin, sync::Arc};
+use std::{
+    pin::pin,
+    sync::{Arc, LazyLock},
+};
 
 use bytes::Bytes;
 use http::StatusCode;
@@ -18,6 +21,9 @@ use crate::{
         timeout::{Elapsed, with_timeout},
     },
 };
+
+/// The flows of a request without a plan. Creating them writes to a reference count that all workers share.
+static NO_FLOWS: LazyLock<Flows> = LazyLock::new(Flows::default);
 
 impl<'s> RequestPipeline<'s> {
     /// Everything up to the response head, within the request timeout. Rare phases are boxed, to keep every exchange's future small.
@@ -92,8 +98,7 @@ impl<'s> RequestPipeline<'s> {
             self.admit(plan)?;
         }
 
-        let no_flows = Flows::default();
-        let plan_flows = self.plan.map_or(&no_flows, |plan| &plan.flows);
+        let plan_flows = self.plan.map_or(&*NO_FLOWS, |plan| &plan.flows);
         self.prepare_flows(plan_flows, api);
         let of_plan = self.enter_flows(plan_flows).await?;
         let of_api = self.enter_flows(&api.flows).await?;

@@ -29,6 +29,11 @@ impl RequestPipeline<'_> {
         reporting.map_or(&[][..], |reporting| &reporting.tolerated_errors)
     }
 
+    fn client_address(&self) -> String {
+        let clients = self.transfer.gateway.clients.borrow();
+        clients.address_text(self.exchange.request.remote_address)
+    }
+
     /// Builds the record of a completed request.
     pub(super) fn record(
         &self,
@@ -76,7 +81,7 @@ impl RequestPipeline<'_> {
             http_version: head.version,
             scheme: exchange.request.scheme,
             status: status.as_u16(),
-            remote_address: Some(exchange.request.remote_address.to_string()),
+            remote_address: Some(self.client_address()),
             local_address: Some(exchange.request.local_address.ip()),
             endpoint: called.map(|called| exchange.api.masked(endpoint_url(called))),
             endpoint_response_time_ms: endpoint_time.map(millis),
@@ -102,7 +107,10 @@ impl RequestPipeline<'_> {
 }
 
 fn endpoint_url(called: &EndpointCall<'_>) -> String {
-    called.destination.target().origin() + called.path.as_deref().unwrap_or("")
+    called
+        .destination
+        .target()
+        .url(called.path.as_deref().unwrap_or(""))
 }
 
 fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {

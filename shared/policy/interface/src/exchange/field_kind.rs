@@ -28,6 +28,7 @@ pub enum FieldKind {
 impl FieldKind {
     /// Classifies a field by its name, case-insensitively. The length alone separates most names.
     #[must_use]
+    #[inline]
     pub fn of(name: &[u8]) -> Self {
         match name.len() {
             2 if eq_token(name, b"te") => Self::Te,

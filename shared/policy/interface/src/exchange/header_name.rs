@@ -3,12 +3,13 @@
 //! CGI and the interfaces derived from it (WSGI, Rack, PHP) map `X-User`, `X_User` and `X.User` to
 //! one variable.
 
+use crate::byte_search::any_byte;
+
 /// Whether a header name has a character other than letters, digits and `-`.
 #[must_use]
 #[inline]
 pub fn is_unusual_name(name: &[u8]) -> bool {
-    name.iter()
-        .any(|byte| !byte.is_ascii_alphanumeric() && *byte != b'-')
+    any_byte(name, |byte| !byte.is_ascii_alphanumeric() & (byte != b'-'))
 }
 
 /// Whether two header names are equal when case is ignored and all separators count as `-`.

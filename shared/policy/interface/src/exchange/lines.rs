@@ -295,10 +295,11 @@ impl Lines {
     }
 
     /// Appends a line.
+    #[inline(always)]
     fn push(&mut self, name: Name<'_>, value: &[u8]) {
         let start = self.head.len() + self.added.len();
         if self.added.is_empty() {
-            self.added.reserve(ADDED_BYTES);
+            self.added = Vec::with_capacity(ADDED_BYTES);
         }
         write_line(name.text, value, &mut self.added);
         let value_start = start + name.text.len() + 2;
@@ -368,6 +369,7 @@ impl Lines {
 }
 
 /// Appends a field as a line.
+#[inline(always)]
 pub(super) fn write_line(name: &[u8], value: &[u8], out: &mut Vec<u8>) {
     out.reserve(name.len() + value.len() + 4);
     out.extend_from_slice(name);
