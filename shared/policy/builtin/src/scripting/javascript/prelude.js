@@ -7,6 +7,7 @@
 ((defineJavaMethods) => function (host, called, words) {
   'use strict';
   const { parse, stringify } = JSON;
+  const { apply } = Reflect;
   const text = String;
   const textOrNull = (it) => (it === null || it === undefined ? null : text(it));
   const isNamed = (word) => words === null || words.has(word);
@@ -54,6 +55,8 @@
   // Adds a getter and a setter for each property.
   const accessed = words && [...words].filter((word) => /^[gs]et[A-Z]/.test(word)).map((word) => word[3].toLowerCase() + word.slice(4));
   const bean = (object) => {
+    // Even an empty loop would create an iterator.
+    if (accessed?.length === 0) return object;
     for (const name of accessed ?? Object.keys(object)) {
       if (!Object.hasOwn(object, name)) continue;
       const suffix = name[0].toUpperCase() + name.slice(1);
@@ -203,7 +206,8 @@
       if (name === 'toJSON') return () => Object.fromEntries(entries(map));
       if (typeof map[name] !== 'function') return value;
       const method = (...args) => {
-        const returned = map[name](...args);
+        // Spreading would create an iterator.
+        const returned = apply(map[name], map, args);
         return returned === map ? proxy : returned;
       };
       if (!Array.isArray(value)) return value ?? method;

@@ -36,7 +36,7 @@ function freezeReachable(roots) {
 }
 
 /**
- * Returns a function that runs the script with the globals of a run, and returns the arguments of `collect`. In strict mode an
+ * Returns a function that runs the script with the globals of a run, and returns the result of `collect`. In strict mode an
  * assignment to a frozen object throws, instead of having no effect.
  */
 function compile(script, words, perRun, needsValue) {
@@ -55,10 +55,10 @@ function compile(script, words, perRun, needsValue) {
   // Only `eval` yields the value of the last statement.
   const source = needsValue ? "return eval(arguments[2]);" : body;
   const run = new Function(`"use strict"; ${source}`);
-  return (globals) => {
+  return (globals, collect) => {
     let readResult;
     const value = run(globals, globalThis, body, (read) => (readResult = read));
-    return [value, readResult];
+    return collect(value, readResult);
   };
 }
 
@@ -79,7 +79,7 @@ export default function prepare(prelude, host, called, script, needsValue) {
     hasError = false;
     const { globals, collect } = begin(input, requestBody, responseBody);
     run ??= compile(script, words, Object.keys(globals), needsValue);
-    const changes = collect(...run(globals));
+    const changes = run(globals, collect);
     return hasError ? null : changes;
   };
 }
