@@ -23,7 +23,8 @@ use tidegate_policies::scripting::javascript;
 
 use super::frame::{self, BUFFER_BYTES};
 
-/// Processor time of a run at which the kernel kills the process. The engine stops a script much earlier if it can.
+/// Processor time of a batch at which the kernel kills the process. Every run begins in the first millisecond of its batch,
+/// and the engine stops a script much earlier if it can.
 const RUN_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// Responds to the runs on standard input until the edge closes it.

@@ -4,7 +4,7 @@ use std::fmt;
 
 /// Passes the runs of scripts to other processes.
 pub trait ScriptProcesses: fmt::Debug + Send + Sync {
-    /// Sends an encoded run to the process of the calling thread, and blocks until its response.
+    /// Sends an encoded batch of runs to the process of the calling thread, and blocks until its response.
     ///
     /// # Errors
     /// Returns [`ScriptProcessError`] if there is no response. The next call starts a new process.

@@ -2,13 +2,14 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use http::{HeaderMap, header::HOST};
+use serde::{Serialize, Serializer};
 use serde_json::{Map, Value as Json, json};
 use tidegate_expression::{Value, ValueMap};
-use tidegate_policy::{Content, Exchange, ExchangeRequest, header_text};
+use tidegate_policy::{Content, Exchange};
 
 use super::{
     audience::{self, AudienceForm},
+    header_lists::HeaderLists,
     http_client::Replay,
     message, request_details,
     script::Script,
@@ -28,46 +29,124 @@ const METADATA_ATTRIBUTES: [&str; 8] = [
 ];
 
 /// A member of a global, and its value.
-type Member = (&'static str, fn(&Exchange) -> Json);
+type Member = (&'static str, fn(&Exchange) -> MemberValue<'_>);
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum MemberValue<'e> {
+    Json(Json),
+    Headers(HeaderLists<'e>),
+}
+
+impl From<Json> for MemberValue<'_> {
+    fn from(json: Json) -> Self {
+        Self::Json(json)
+    }
+}
 
 const REQUEST: &[Member] = &[
-    ("id", |it| json!(it.request.id.as_str())),
+    ("id", |it| json!(it.request.id.as_str()).into()),
     ("transactionId", |it| {
-        json!(it.request.transaction_id.as_str())
+        json!(it.request.transaction_id.as_str()).into()
     }),
-    ("uri", |it| json!(it.request.path.uri())),
-    ("path", |it| json!(it.request.path.raw())),
-    ("pathInfo", |it| json!(it.request.path.info())),
-    ("contextPath", |it| json!(it.request.path.context_path())),
-    ("method", |it| json!(it.request.method.as_str())),
-    ("scheme", |it| json!(it.request.scheme)),
-    ("host", |it| json!(it.request.host())),
-    ("version", |it| json!(it.request.version_name())),
-    ("timestamp", |it| json!(it.request.timestamp_ms)),
-    ("remoteAddress", |it| json!(it.request.remote_address)),
-    ("localAddress", |it| json!(it.request.local_address.ip())),
-    ("headers", |it| request_headers(&it.request)),
+    ("uri", |it| json!(it.request.path.uri()).into()),
+    ("path", |it| json!(it.request.path.raw()).into()),
+    ("pathInfo", |it| json!(it.request.path.info()).into()),
+    ("contextPath", |it| {
+        json!(it.request.path.context_path()).into()
+    }),
+    ("method", |it| json!(it.request.method.as_str()).into()),
+    ("scheme", |it| json!(it.request.scheme).into()),
+    ("host", |it| json!(it.request.host()).into()),
+    ("version", |it| json!(it.request.version_name()).into()),
+    ("timestamp", |it| json!(it.request.timestamp_ms).into()),
+    ("remoteAddress", |it| {
+        json!(it.request.remote_address).into()
+    }),
+    ("localAddress", |it| {
+        json!(it.request.local_address.ip()).into()
+    }),
+    ("headers", |it| {
+        MemberValue::Headers(HeaderLists::of_request(&it.request))
+    }),
     ("parameters", |it| {
         let query = it.request.query.parameters().iter();
         query
             .map(|one| json!([one.name.as_str(), one.value.as_deref()]))
-            .collect()
+            .collect::<Json>()
+            .into()
     }),
     ("pathParameters", |it| {
         let path = it.request.path_parameters.iter();
         path.map(|one| json!([*one.name, one.value.as_str()]))
-            .collect()
+            .collect::<Json>()
+            .into()
     }),
 ];
 
 const RESPONSE: &[Member] = &[
-    ("status", |it| json!(it.response.status.as_u16())),
-    ("reason", |it| json!(it.response.status.canonical_reason())),
-    ("headers", |it| grouped(&it.response.headers).into()),
+    ("status", |it| json!(it.response.status.as_u16()).into()),
+    ("reason", |it| {
+        json!(it.response.status.canonical_reason()).into()
+    }),
+    ("headers", |it| {
+        MemberValue::Headers(HeaderLists::of(&it.response.headers))
+    }),
 ];
 
 /// Members that the prelude adds from other parts of the input.
 const ADDED_MEMBERS: [&str; 3] = ["content", "metrics", "sslSession"];
+
+/// `request` or `response`, which is serialised with the members that a script may read.
+struct Global<'a> {
+    exchange: &'a Exchange,
+    members: &'static [Member],
+    /// `None` for all members.
+    named: Option<&'a [String]>,
+}
+
+impl<'a> Global<'a> {
+    fn new(
+        exchange: &'a Exchange,
+        members: &'static [Member],
+        named: Option<&'a [String]>,
+    ) -> Self {
+        // Any other member, such as `valueOf`, may reach all of them.
+        let is_known = |name: &String| {
+            ADDED_MEMBERS.contains(&&**name) || members.iter().any(|member| member.0 == name)
+        };
+        let named = named.filter(|named| named.iter().all(is_known));
+        Self {
+            exchange,
+            members,
+            named,
+        }
+    }
+
+    fn is_read(&self, member: &str) -> bool {
+        self.named
+            .is_none_or(|named| named.iter().any(|name| name == member))
+    }
+
+    fn body<'c>(&self, content: &'c Content) -> Option<Cow<'c, str>> {
+        self.is_read("content").then(|| text(content)).flatten()
+    }
+}
+
+impl Serialize for Global<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let read = self.members.iter().filter(|(name, _)| self.is_read(name));
+        serializer.collect_map(read.map(|(name, value)| (*name, value(self.exchange))))
+    }
+}
+
+#[derive(Serialize)]
+struct Data<'a> {
+    request: Global<'a>,
+    response: Global<'a>,
+    #[serde(flatten)]
+    others: Map<String, Json>,
+}
 
 /// What a run reads. It is a copy, so that the script's thread serialises it.
 #[derive(Debug)]
@@ -86,48 +165,25 @@ pub(super) struct Arguments<'i> {
 
 impl Input {
     /// Serialises the data for a run. A script in a reused engine reaches a global only by its name, so it gets only what it names.
-    pub(super) fn arguments(&self, script: &Script, is_reused: bool) -> Arguments<'_> {
+    pub(super) fn arguments(
+        &self,
+        script: &Script,
+        is_reused: bool,
+    ) -> serde_json::Result<Arguments<'_>> {
         let exchange = &self.exchange;
-        let mut data = Map::new();
-        let mut describe = |global: &str,
-                            members: &[Member],
-                            named: &Option<Vec<String>>,
-                            content| {
-            // Any other member, such as `valueOf`, may reach all of them.
-            let is_known = |name: &String| {
-                ADDED_MEMBERS.contains(&&**name) || members.iter().any(|member| member.0 == name)
-            };
-            let named = named
-                .as_ref()
-                .filter(|named| is_reused && named.iter().all(is_known));
-            let is_read =
-                |member: &str| named.is_none_or(|named| named.iter().any(|name| name == member));
-            let read = members.iter().filter(|(name, _)| is_read(name));
-            data.insert(
-                global.to_owned(),
-                read.map(|(name, value)| (*name, value(exchange))).collect(),
-            );
-            is_read("content").then(|| text(content)).flatten()
+        let of_request = script.request_members.as_deref().filter(|_| is_reused);
+        let of_response = script.response_members.as_deref().filter(|_| is_reused);
+        let mut data = Data {
+            request: Global::new(exchange, REQUEST, of_request),
+            response: Global::new(exchange, RESPONSE, of_response),
+            others: Map::new(),
         };
-        let request_body = describe(
-            "request",
-            REQUEST,
-            &script.request_members,
-            &exchange.request.content,
-        );
-        let response_body = describe(
-            "response",
-            RESPONSE,
-            &script.response_members,
-            &exchange.response.content,
-        );
-
-        self.add_others(&mut data, script, is_reused);
-        Arguments {
-            json: Json::Object(data).to_string(),
-            request_body,
-            response_body,
-        }
+        self.add_others(&mut data.others, script, is_reused);
+        Ok(Arguments {
+            json: serde_json::to_string(&data)?,
+            request_body: data.request.body(&exchange.request.content),
+            response_body: data.response.body(&exchange.response.content),
+        })
     }
 
     /// Adds the parts beside the request and the response that the script may read.
@@ -183,27 +239,4 @@ fn text(content: &Content) -> Option<Cow<'_, str>> {
     // The strict check is several times faster.
     let bytes = content.bytes()?;
     Some(std::str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::from))
-}
-
-fn request_headers(request: &ExchangeRequest) -> Json {
-    let mut list = grouped(&request.headers);
-    if !request.headers.contains_key(HOST) && !request.host().is_empty() {
-        list.insert(0, json!(["host", [request.host()]]));
-    }
-    list.into()
-}
-
-/// Returns each name with its values.
-fn grouped(headers: &HeaderMap) -> Vec<Json> {
-    let values = |name| {
-        headers
-            .get_all(name)
-            .iter()
-            .map(|value| header_text(value.as_bytes()))
-            .collect()
-    };
-    headers
-        .keys()
-        .map(|name| Json::Array(vec![name.as_str().into(), values(name)]))
-        .collect()
 }

@@ -1,7 +1,7 @@
 //! `javascript`: scripts that read and change the request and the response.
 //!
-//! The policy prepares the `input` of a run, and its `runner` sends it to a process of its own. There `respond` runs it in an
-//! `engine`, and the policy applies the `changes` that come back. `protocol` has the messages between the two.
+//! The policy prepares the `input` of a run, which waits in a `queue` until a `runner` sends it to another process. There `respond`
+//! runs it in an `engine`, and the policy applies the `changes` that come back. `protocol` has the messages between the two.
 
 mod attribute_writes;
 mod audience;
@@ -12,6 +12,7 @@ mod config;
 #[cfg(test)]
 mod denial_tests;
 mod engine;
+mod header_lists;
 mod http_client;
 mod input;
 mod message;
@@ -23,6 +24,9 @@ mod prelude;
 mod promise_tests;
 mod promises;
 mod protocol;
+mod queue;
+#[cfg(test)]
+mod queue_tests;
 mod request_details;
 mod respond;
 mod reuse;

@@ -18,10 +18,10 @@ use super::{
     changes::Changes,
     config::JavascriptConfig,
     engine,
-    http_client::{self, Replay},
+    http_client::Replay,
     input::Input,
-    protocol::RunOutcome,
-    runner::{RunError, Runner},
+    queue::{ScriptOutcome, ScriptQueue},
+    runner::RunError,
     script::Script,
 };
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
@@ -71,8 +71,8 @@ impl PolicyKind for Javascript {
             true => MessageSide::needs_in(ctx.phase),
             false => Requirements::NONE,
         };
-        let head = head.map(|script| script.into_shared(false));
-        let body = body.map(|script| script.into_shared(true));
+        let head = head.map(|script| ScriptQueue::new(script, false));
+        let body = body.map(|script| ScriptQueue::new(script, true));
         Ok(on_either_half(Scripts { head, body }, needs))
     }
 }
@@ -138,9 +138,9 @@ fn checked(text: Option<&str>, field: &str) -> Result<Option<Script>, ConfigErro
 #[derive(Debug)]
 struct Scripts {
     /// Script whose value is ignored.
-    head: Option<Arc<Script>>,
+    head: Option<Arc<ScriptQueue>>,
     /// Script whose value replaces the body.
-    body: Option<Arc<Script>>,
+    body: Option<Arc<ScriptQueue>>,
 }
 
 impl EitherHalf for Scripts {
@@ -175,7 +175,7 @@ impl EitherHalf for Scripts {
 
 /// Runs a script and returns its value. One that finds a part of a single audience must also pass with that as a list.
 async fn run(
-    script: &Arc<Script>,
+    script: &Arc<ScriptQueue>,
     exchange: &mut Exchange,
     services: &Services,
 ) -> Result<Option<String>, Outcome> {
@@ -205,63 +205,27 @@ async fn run(
 
 /// Runs a script with its calls, and returns its changes and its value.
 async fn run_to_end(
-    script: &Arc<Script>,
+    script: &Arc<ScriptQueue>,
     exchange: &Exchange,
     audience: AudienceForm,
     replay: &mut Replay,
     services: &Services,
 ) -> Result<(Box<Changes>, Option<String>), Outcome> {
     loop {
-        let input = Input {
-            exchange: exchange.clone(),
-            replay: replay.clone(),
-            audience,
+        let input = || {
+            Box::new(Input {
+                exchange: exchange.clone(),
+                replay: replay.clone(),
+                audience,
+            })
         };
-        match run_once(script, input, services)
-            .await
-            .map_err(script_failure)?
-        {
+        match script.run(input, services).await.map_err(script_failure)? {
             ScriptOutcome::Finished(changes, value) => return Ok((changes, value)),
-            ScriptOutcome::Moved => {}
             ScriptOutcome::Suspended(calls) => {
                 replay.send(calls, services).await.map_err(script_failure)?;
             }
         }
     }
-}
-
-/// The parsed [`RunOutcome`] of a run.
-enum ScriptOutcome {
-    /// With the value of the script.
-    Finished(Box<Changes>, Option<String>),
-    Suspended(Vec<http_client::Call>),
-    /// The script turned out to be slow while this run waited among those of fast scripts, so the run has not begun.
-    Moved,
-}
-
-/// Runs a script on another thread, until it finishes or waits for HTTP calls.
-async fn run_once(
-    script: &Arc<Script>,
-    input: Input,
-    services: &Services,
-) -> Result<ScriptOutcome, RunError> {
-    let (script, runner) = (Arc::clone(script), Runner::new(services));
-    let (id, effort) = (script.id, script.effort(&*runner.clock));
-    let work = move || {
-        if script.effort(&*runner.clock) > effort {
-            return Ok(ScriptOutcome::Moved);
-        }
-        match runner.run(&script, &input)? {
-            RunOutcome::Finished(collected) => {
-                let changes = Changes::parse(&collected.changes)?;
-                Ok(ScriptOutcome::Finished(Box::new(changes), collected.value))
-            }
-            RunOutcome::Suspended(json) => serde_json::from_str(&json)
-                .map(ScriptOutcome::Suspended)
-                .map_err(|error| RunError::Script(error.to_string())),
-        }
-    };
-    services.run_script(id, effort, work).await?
 }
 
 fn script_failure(error: impl Into<RunError>) -> Outcome {

@@ -1,9 +1,17 @@
 //! The messages between an edge and the process of a script. Both are the same program, so the format has no version.
 
+use std::{iter, time::Duration};
+
 use serde::{Deserialize, Serialize};
 use tidegate_policy::ScriptId;
 
-/// A run of a script.
+/// After this much processor time, a process begins no further run of a batch, so that other scripts get their turn.
+pub(super) const BATCH_TIME_MAX: Duration = Duration::from_millis(1);
+
+/// Maximum runs of a batch.
+pub(super) const BATCH_RUNS_MAX: usize = 16;
+
+/// A run of a script. The request to a process is a batch of one or more of these in a row.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct RunRequest<'a> {
     /// The script whose kept engine the run uses; `None` for a new engine.
@@ -15,6 +23,30 @@ pub(super) struct RunRequest<'a> {
     pub(super) json: &'a str,
     pub(super) request_body: Option<&'a str>,
     pub(super) response_body: Option<&'a str>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct BatchResponse {
+    pub(super) first: RunResponse,
+    /// The runs after the first, as far as there was time to begin them.
+    pub(super) later: Vec<RunResponse>,
+    pub(super) elapsed_nanos: u64,
+}
+
+impl BatchResponse {
+    pub(super) fn runs(&self) -> impl Iterator<Item = &RunResponse> {
+        iter::once(&self.first).chain(&self.later)
+    }
+
+    /// Returns how many such runs take half the time of a batch, so that few are left over; at least one.
+    pub(super) fn next_batch_size(&self) -> usize {
+        if self.runs().any(|run| matches!(run.outcome, Ok(None))) {
+            return 1;
+        }
+        let nanos = BATCH_TIME_MAX.as_nanos() / 2 * self.runs().count() as u128;
+        let size = nanos / u128::from(self.elapsed_nanos.max(1));
+        usize::try_from(size).map_or(BATCH_RUNS_MAX, |size| size.clamp(1, BATCH_RUNS_MAX))
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]

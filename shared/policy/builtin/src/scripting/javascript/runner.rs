@@ -1,16 +1,19 @@
 //! Sends the runs of scripts to their process.
 
-use std::sync::Arc;
+use std::{iter, sync::Arc};
 
 use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{OffloadError, ScriptProcessError, ScriptProcesses, Services};
 
 use super::{
     input::Input,
-    protocol::{RunOutcome, RunRequest, RunResponse},
+    protocol::{BatchResponse, RunOutcome, RunRequest},
     respond::respond,
     script::Script,
 };
+
+/// A batch of this many bytes takes no further run.
+const BATCH_BYTES_MAX: usize = 64 * 1024;
 
 /// Why a run has no outcome.
 #[derive(Debug, thiserror::Error)]
@@ -24,6 +27,8 @@ pub(super) enum RunError {
     Process(#[from] ScriptProcessError),
     #[error("invalid message to or from the script's process: {0}")]
     Protocol(#[from] postcard::Error),
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
 }
 
 impl From<String> for RunError {
@@ -53,6 +58,14 @@ impl Runner {
         {
             return Ok(outcome);
         }
+        self.run_in_new_engine(script, input)
+    }
+
+    pub(super) fn run_in_new_engine(
+        &self,
+        script: &Script,
+        input: &Input,
+    ) -> Result<RunOutcome, RunError> {
         let outcome = self.run_in(EngineKind::New, script, input)?;
         Ok(outcome.ok_or(postcard::Error::DeserializeBadOption)?)
     }
@@ -64,16 +77,39 @@ impl Runner {
         script: &Script,
         input: &Input,
     ) -> Result<Option<RunOutcome>, RunError> {
+        Ok(self
+            .run_batch(engine, script, input, iter::empty())?
+            .first
+            .outcome?)
+    }
+
+    /// Sends `first` and as many of `later` as fit in a batch, and takes no others from the iterator.
+    pub(super) fn run_batch(
+        &self,
+        engine: EngineKind,
+        script: &Script,
+        first: &Input,
+        mut later: impl Iterator<Item = Box<Input>>,
+    ) -> Result<BatchResponse, RunError> {
         let is_kept = engine == EngineKind::Kept;
-        let arguments = input.arguments(script, is_kept);
-        let request = postcard::to_stdvec(&RunRequest {
-            kept: is_kept.then_some(script.id),
-            source: &script.source,
-            has_value: script.has_value,
-            json: &arguments.json,
-            request_body: arguments.request_body.as_deref(),
-            response_body: arguments.response_body.as_deref(),
-        })?;
+        let append = |request: Vec<u8>, input: &Input| -> Result<Vec<u8>, RunError> {
+            let arguments = input.arguments(script, is_kept)?;
+            let run = RunRequest {
+                kept: is_kept.then_some(script.id),
+                source: &script.source,
+                has_value: script.has_value,
+                json: &arguments.json,
+                request_body: arguments.request_body.as_deref(),
+                response_body: arguments.response_body.as_deref(),
+            };
+            Ok(postcard::to_io(&run, request)?)
+        };
+        let mut request = append(Vec::new(), first)?;
+        while request.len() < BATCH_BYTES_MAX
+            && let Some(input) = later.next()
+        {
+            request = append(request, &input)?;
+        }
         let response = match &self.processes {
             Some(processes) => processes.call(&request).inspect_err(|error| {
                 if matches!(error, ScriptProcessError::Stopped(_)) {
@@ -82,11 +118,11 @@ impl Runner {
             })?,
             None => respond(&request, &self.clock)?,
         };
-        let RunResponse { outcome, is_slow } = postcard::from_bytes(&response)?;
-        if is_slow {
+        let response: BatchResponse = postcard::from_bytes(&response)?;
+        if response.runs().any(|run| run.is_slow) {
             script.mark_slow(&*self.clock);
         }
-        Ok(outcome?)
+        Ok(response)
     }
 }
 

@@ -1,9 +1,6 @@
 //! A script, prepared for its runs.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicU64, Ordering},
-};
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{CostEstimate, ScriptId};
@@ -70,11 +67,6 @@ impl Script {
             response_members: members(source, "response"),
             slow_until: AtomicU64::new(0),
         }
-    }
-
-    /// Completes the script of a step.
-    pub(super) fn into_shared(self, has_value: bool) -> Arc<Self> {
-        Arc::new(Self { has_value, ..self })
     }
 
     /// Returns the expected cost of the next run.
