@@ -27,6 +27,9 @@ pub(crate) struct Arguments {
     /// Measure the cases whose titles contain one of these comma-separated texts (default: all). The comparison of scripts is then skipped
     #[arg(long, value_delimiter = ',')]
     only: Vec<String>,
+    /// Measure only the comparison of scripts and JSON policies, and save it
+    #[arg(long, conflicts_with = "only")]
+    scripts: bool,
     /// Rounds, each with two runs of every case
     #[arg(long, default_value_t = 3)]
     rounds: usize,
@@ -39,6 +42,9 @@ pub(crate) struct Arguments {
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let gateway = Gateway::start(&arguments.programs.folder()?)?;
+    if arguments.scripts {
+        return scripts::publish(&gateway);
+    }
     let (of_records, of_requests) = (
         table(&gateway, arguments, true)?,
         table(&gateway, arguments, false)?,
@@ -46,7 +52,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if !arguments.only.is_empty() {
         return Ok(write!(io::stdout(), "{of_requests}\n{of_records}")?);
     }
-    page::publish("Scripts and JSON policies", &scripts::section(&gateway)?)?;
+    scripts::publish(&gateway)?;
     let Arguments {
         rounds,
         milliseconds,

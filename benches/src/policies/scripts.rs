@@ -35,9 +35,9 @@ const ENDLESS_CLIENTS: usize = 8;
 const RATE: u32 = 1000;
 const SECONDS: u32 = 10;
 
-pub(super) fn section(gateway: &Gateway) -> anyhow::Result<String> {
-    Ok(format!(
-        "`make bench SUBJECT=policies` on {}. h2load posts 4 KB of JSON over 32 connections to an edge with one worker; \
+pub(super) fn publish(gateway: &Gateway) -> anyhow::Result<()> {
+    let section = format!(
+        "`make bench SUBJECT=\"policies --scripts\"` on {}. h2load posts 4 KB of JSON over 32 connections to an edge with one worker; \
          medians of {ROUNDS} rounds. CPU time is that of all threads and script processes. The peer is Debian's nginx with `libnginx-mod-http-js`, \
          which runs the script on its worker.\n\n{}\n\
          The next table has the latency of {RATE} requests a second for {SECONDS} s, before and while {ENDLESS_CLIENTS} clients call an \
@@ -45,7 +45,8 @@ pub(super) fn section(gateway: &Gateway) -> anyhow::Result<String> {
         page::run_info()?,
         costs(gateway)?,
         isolation(gateway)?,
-    ))
+    );
+    page::publish("Scripts and JSON policies", &section)
 }
 
 fn costs(gateway: &Gateway) -> anyhow::Result<String> {
