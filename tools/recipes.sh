@@ -79,6 +79,11 @@ install_gravitee() {
     done
     javac -proc:none -cp "$prefix/gateway/*" -d "$prefix/launcher" gravitee/*.java
     cp gravitee/logback-test.xml "$prefix/launcher"
+    cp gravitee/start.sh "$prefix"
+    # The SDK mocks its repositories. By default Mockito would attach an agent for that, and instrument java.lang.Object.
+    mkdir "$prefix/launcher/mockito-extensions"
+    echo mock-maker-subclass >"$prefix/launcher/mockito-extensions/org.mockito.plugins.MockMaker"
+    echo member-accessor-reflection >"$prefix/launcher/mockito-extensions/org.mockito.plugins.MemberAccessor"
 }
 
 # Apache Kafka in jars/, and clients in node_modules/ and python/.

@@ -11,6 +11,7 @@ from harness.process import running
 
 PORT = 9010
 ATTEMPTS = 10
+JVM_OPTIONS = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xms256m", "-Xmx1g")
 
 
 def observe(
@@ -21,7 +22,7 @@ def observe(
     files = {api.name: recordings / hashlib.sha256(f"{installation}{api}".encode()).hexdigest() for api in apis}
     if missing := [api for api in apis if not files[api.name].exists()]:
         write_definitions(missing, folder)
-        with running(command(installation, folder), folder, folder / "ready"):
+        with running(["sh", installation / "start.sh", str(PORT), *JVM_OPTIONS], folder, folder / "ready"):
             for api in missing:
                 files[api.name].write_text(json.dumps([observe_case(client, api, case) for case in api.cases]))
     return {name: json.loads(file.read_text()) for name, file in files.items()}
@@ -42,31 +43,3 @@ def write_definitions(apis: Sequence[Api], folder: Path) -> None:
         (folder / "apis" / f"{api.name}.json").write_text(json.dumps(api.definition))
     subscriptions = [entry | {"clientId": entry["app"]} for api in apis for entry in api.subscription_entries()]
     (folder / "index.json").write_text(json.dumps({"apis": [api.name for api in apis], "subscriptions": subscriptions}))
-
-
-def command(installation: Path, folder: Path) -> list[str]:
-    # The order of a wildcard's jars would depend on the file system.
-    jars = [
-        jar for part in ("gateway", "policies", "policies/lib") for jar in sorted(installation.glob(f"{part}/*.jar"))
-    ]
-    return [
-        "java",
-        "-XX:TieredStopAtLevel=1",
-        "-XX:+UseSerialGC",
-        "-XX:-UsePerfData",
-        "-Xms256m",
-        "-Xmx1g",
-        # Otherwise Mockito attaches through a socket in /tmp that is named after the PID, which overlapping runs share.
-        f"-javaagent:{next(installation.glob('gateway/byte-buddy-agent-*.jar'))}",
-        "-XX:+DisableAttachMechanism",
-        # Java does not take its home from the environment.
-        f"-Duser.home={folder}/home",
-        f"-Djava.io.tmpdir={folder}",
-        "-Duser.language=en",
-        "-Duser.country=US",
-        "-cp",
-        ":".join(map(str, [folder, installation / "launcher", *jars])),
-        "Launcher",
-        str(PORT),
-        f"{installation}/policies",
-    ]

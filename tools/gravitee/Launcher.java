@@ -8,6 +8,8 @@ import io.gravitee.apim.gateway.tests.sdk.connector.EntrypointBuilder;
 import io.gravitee.apim.gateway.tests.sdk.runner.GatewayRunner;
 import io.gravitee.gateway.api.service.ApiKeyService;
 import io.gravitee.gateway.api.service.SubscriptionService;
+import io.gravitee.gateway.handlers.api.services.ApiKeyCacheService;
+import io.gravitee.gateway.handlers.api.services.SubscriptionCacheService;
 import io.gravitee.plugin.endpoint.EndpointConnectorPlugin;
 import io.gravitee.plugin.endpoint.http.proxy.HttpProxyEndpointConnectorFactory;
 import io.gravitee.plugin.entrypoint.EntrypointConnectorPlugin;
@@ -17,6 +19,8 @@ import java.io.File;
 import java.net.NetworkInterface;
 import java.util.Collections;
 import java.util.Map;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
 
 /**
  * Starts Gravitee without a database: {@code Launcher PORT POLICY_FOLDER}.
@@ -55,7 +59,7 @@ public class Launcher extends AbstractGatewayTest {
         GatewayRunner runner = new GatewayRunner(GatewayConfigurationBuilder.emptyConfiguration(), this);
         runner.configureAndStart(port, port + 1);
         JsonNode index = new ObjectMapper().readTree(new File("index.json"));
-        new Subscriptions(index.get("subscriptions")).stub(getBean(ApiKeyService.class), getBean(SubscriptionService.class));
+        new Subscriptions(index.get("subscriptions")).register(getBean(ApiKeyService.class), getBean(SubscriptionService.class));
         for (JsonNode api : index.get("apis")) {
             try {
                 runner.deployForClass("/apis/" + api.asText() + ".json");
@@ -64,6 +68,15 @@ public class Launcher extends AbstractGatewayTest {
             }
         }
         new File("ready").createNewFile();
+    }
+
+    /** Replaces the two mocks that requests would call by the services of a production gateway. */
+    @Override
+    public void setApplicationContext(ApplicationContext context) {
+        GenericApplicationContext beans = (GenericApplicationContext) context;
+        beans.registerBean("apiKeyService", ApiKeyCacheService.class);
+        beans.registerBean("subscriptionService", SubscriptionCacheService.class);
+        super.setApplicationContext(context);
     }
 
     /** Leaves out the SDK's mock server. */
