@@ -4,6 +4,7 @@
 //! Comparing the peer with a second instance of itself shows the noise.
 
 mod control;
+mod gravitee;
 mod http;
 mod kafka;
 mod llm;
@@ -33,6 +34,8 @@ struct Arguments {
 enum Subject {
     /// HTTP gateway against nginx, HAProxy and Envoy
     Http(http::Arguments),
+    /// CPU time, memory and start-up time against Gravitee
+    Gravitee(gravitee::Arguments),
     /// The cost of every policy, and of scripts beside njs
     Policies(policies::Arguments),
     /// The bare TLS relay, which `http` starts
@@ -42,8 +45,13 @@ enum Subject {
     Train(programs::Programs),
     /// Check that the memory of an edge levels off under mixed traffic
     Soak(mixed::soak::Arguments),
-    /// Kafka gateway against direct broker access and Kroxylicious
-    Kafka,
+    /// Kafka gateway against direct broker access, a TCP relay and Kroxylicious
+    Kafka(programs::Programs),
+    /// Only the CPU time of Kafka writes with SASL and policies
+    KafkaWrites(programs::Programs),
+    /// The bare TCP relay, which the Kafka subjects start
+    #[command(hide = true)]
+    TcpRelay { settings: std::path::PathBuf },
     /// Encryption of Kafka records against Kroxylicious
     KafkaEncryption(programs::Programs),
     /// Message APIs against a bridge on Vert.x and the Java Kafka client
@@ -70,6 +78,7 @@ enum Subject {
 fn main() -> anyhow::Result<()> {
     match Arguments::parse().subject {
         Subject::Http(arguments) => http::run(&arguments),
+        Subject::Gravitee(arguments) => gravitee::run(&arguments),
         Subject::Policies(arguments) => policies::run(&arguments),
         Subject::Relay { settings } => http::relay::run(&settings),
         Subject::Train(programs) => {
@@ -78,7 +87,9 @@ fn main() -> anyhow::Result<()> {
             policies::train(&programs)
         }
         Subject::Soak(arguments) => mixed::soak::run(&arguments),
-        Subject::Kafka => kafka::run(),
+        Subject::Kafka(programs) => kafka::run(&programs.folder()?),
+        Subject::KafkaWrites(programs) => kafka::writes::run(&programs.folder()?),
+        Subject::TcpRelay { settings } => kafka::relay::run(&settings),
         Subject::KafkaEncryption(programs) => kafka::encryption::run(&programs.folder()?),
         Subject::Messages => messages::run(),
         Subject::Webhooks => messages::webhooks::run(),

@@ -1,5 +1,7 @@
 //! A whole system whose edge has the measured Kafka APIs.
 
+use std::path::Path;
+
 use anyhow::Context as _;
 use serde_json::json;
 use tidegate_testkit::{
@@ -22,10 +24,10 @@ pub(crate) struct Edge {
 }
 
 impl Edge {
-    pub(crate) fn start(kafka: &Kafka) -> anyhow::Result<Self> {
+    pub(crate) fn start(programs: &Path, kafka: &Kafka) -> anyhow::Result<Self> {
         let address = own_address();
         let plain = format!("{address}:9092");
-        let program = std::env::current_exe()?.with_file_name("tidegate");
+        let program = programs.join("tidegate");
         let program = program.to_str().context("the path is UTF-8")?;
         let environment = [
             ("TIDEGATE_KAFKA_PLAIN", plain.as_str()),

@@ -85,11 +85,14 @@ impl Target {
         size: usize,
         count: usize,
     ) -> anyhow::Result<[Rate; 2]> {
-        let count_text = count.to_string();
-        let size_text = size.to_string();
-        #[expect(clippy::cast_precision_loss, reason = "gigabytes are counted in bytes")]
-        let gigabytes = (size * count) as f64 / 1e9;
-        let cpu_s_per_gb = |since: f64| anyhow::Ok((self.cpu_us()? - since) / 1e6 / gigabytes);
+        Ok([
+            self.produce(topic, size, count)?,
+            self.consume(topic, size, count)?,
+        ])
+    }
+
+    /// Writes `count` messages of `size` bytes.
+    pub(super) fn produce(&self, topic: &str, size: usize, count: usize) -> anyhow::Result<Rate> {
         let started = self.cpu_us()?;
         let text = self.tool(
             "ProducerPerformance",
@@ -97,9 +100,9 @@ impl Target {
                 "--topic",
                 topic,
                 "--num-records",
-                &count_text,
+                &count.to_string(),
                 "--record-size",
-                &size_text,
+                &size.to_string(),
                 "--throughput",
                 "-1",
                 "--command-property",
@@ -107,10 +110,18 @@ impl Target {
                 "batch.size=65536",
             ],
         )?;
-        let produced = Rate {
-            cpu_s_per_gb: cpu_s_per_gb(started)?,
+        // The tool also succeeds if records are rejected.
+        ensure!(
+            text.contains(&format!("{count} records sent")),
+            "not all of {count} records were written: {text}"
+        );
+        Ok(Rate {
+            cpu_s_per_gb: self.cpu_s_per_gb(started, size * count)?,
             ..produced(&text)?
-        };
+        })
+    }
+
+    fn consume(&self, topic: &str, size: usize, count: usize) -> anyhow::Result<Rate> {
         let started = self.cpu_us()?;
         let text = self.tool(
             "ConsumerPerformance",
@@ -118,15 +129,18 @@ impl Target {
                 "--topic",
                 topic,
                 "--num-records",
-                &count_text,
+                &count.to_string(),
                 "--hide-header",
             ],
         )?;
-        let consumed = Rate {
-            cpu_s_per_gb: cpu_s_per_gb(started)?,
+        Ok(Rate {
+            cpu_s_per_gb: self.cpu_s_per_gb(started, size * count)?,
             ..consumed(&text, count)?
-        };
-        Ok([produced, consumed])
+        })
+    }
+
+    fn cpu_s_per_gb(&self, since_us: f64, bytes: usize) -> anyhow::Result<f64> {
+        Ok((self.cpu_us()? - since_us) / 1e6 / (bytes as f64 / 1e9))
     }
 
     fn cpu_us(&self) -> anyhow::Result<f64> {

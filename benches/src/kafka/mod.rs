@@ -5,7 +5,9 @@ mod edge;
 pub(crate) mod encryption;
 mod idle;
 mod load;
+pub(crate) mod relay;
 mod report;
 mod run;
+pub(crate) mod writes;
 
 pub(crate) use run::run;

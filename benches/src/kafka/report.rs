@@ -9,10 +9,10 @@ use super::{
 };
 use crate::{page, rounds::median};
 
-/// Prints the results and writes them into `results.md`. The first two targets are the cluster itself, the last one is
-/// the peer.
+/// Prints the results and writes them into `results.md`. The first two targets are the cluster itself, the last two are
+/// the relay and the peer.
 pub(crate) fn publish(results: &[TargetResults], idle: IdleKib) -> anyhow::Result<()> {
-    let [direct, _twin, gateways @ .., peer] = results else {
+    let [direct, _twin, gateways @ .., relay, peer] = results else {
         anyhow::bail!("nothing was compared")
     };
 
@@ -48,10 +48,16 @@ pub(crate) fn publish(results: &[TargetResults], idle: IdleKib) -> anyhow::Resul
         }
     }
     page += "\nThe clients and the broker limit the throughput, so compare the gateways by their CPU time.\n\n\
-             | CPU time over that of Kroxylicious, messages of 1 KiB | writing | reading |\n| --- | --- | --- |\n";
+             | Ratio of CPU time, messages of 1 KiB | compared with | writing | reading |\n| --- | --- | --- | --- |\n";
     for gateway in gateways {
-        let [writing, reading] = gateway.cpu_ratios(peer);
-        writeln!(page, "| {} | {writing:.2} | {reading:.2} |", gateway.name)?;
+        for other in [peer, relay] {
+            let [writing, reading] = gateway.cpu_ratios(other);
+            writeln!(
+                page,
+                "| {} | {} | {writing:.2} | {reading:.2} |",
+                gateway.name, other.name
+            )?;
+        }
     }
     writeln!(
         page,

@@ -1,15 +1,15 @@
 //! Runs the Kafka benchmark.
 
+use std::path::Path;
+
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use tidegate_testkit::{
-    Kroxylicious,
-    kafka::{Kafka, Listener},
-};
+use tidegate_testkit::{Kroxylicious, kafka::Listener};
 
 use super::{
     edge::Edge,
     idle::connection_kib,
-    load::{RETENTION, RunResult, Target},
+    load::{RunResult, Target},
+    relay::Relay,
     report,
 };
 
@@ -35,24 +35,31 @@ pub(super) struct IdleKib {
 }
 
 /// Compares all ways to the cluster.
-pub(crate) fn run() -> anyhow::Result<()> {
+pub(crate) fn run(programs: &Path) -> anyhow::Result<()> {
     // The gateways inherit it.
     let (_, files_max) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, files_max, files_max)?;
-    let kafka = Kafka::start_for_load(&[1], RETENTION)?;
+    let (relay, kafka) = Relay::start_with_broker()?;
     let direct = Target::new("direct", kafka.bootstrap(Listener::Plaintext));
     let proxy = Kroxylicious::start(&direct.servers)?;
     // Each in an edge of its own, which has no freed memory to use again.
-    let plain_kib = connection_kib(&Edge::start(&kafka)?.plain)?;
-    let with_policies_kib = connection_kib(&Edge::start(&kafka)?.with_policies)?;
-    let edge = Edge::start(&kafka)?;
+    let plain_kib = connection_kib(&Edge::start(programs, &kafka)?.plain)?;
+    let with_policies_kib = connection_kib(&Edge::start(programs, &kafka)?.with_policies)?;
+    let edge = Edge::start(programs, &kafka)?;
     let peer = Target {
         pid: Some(proxy.pid()),
         ..Target::new("Kroxylicious, pass-through", proxy.bootstrap())
     };
     let twin = Target::new("direct (twin)", direct.servers.clone());
     let (plain, governed) = (edge.plain.clone(), edge.with_policies.clone());
-    let targets = [direct, twin, plain, governed, peer.clone()];
+    let targets = [
+        direct,
+        twin,
+        plain,
+        governed,
+        relay.target.clone(),
+        peer.clone(),
+    ];
     let mut results: Vec<TargetResults> = targets
         .iter()
         .map(|target| TargetResults {

@@ -16,11 +16,18 @@ use nix::{
 };
 use tempfile::TempDir;
 
-use super::{broker::Broker, certificates, class_path, properties, quick_jvm_options};
+use super::{
+    broker::Broker,
+    certificates, class_path,
+    properties::{self, RelayedListener},
+    quick_jvm_options,
+};
 use crate::{TEST_TIMEOUT, install::installed, wait_for};
 
 /// Timeout for a broker's first response.
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
+
+const LOAD_JVM_OPTIONS: [&str; 2] = ["-Xmx1g", "-Xms1g"];
 
 /// Runs a program until its standard input ends, so that no broker outlives the test that started it.
 pub(crate) const STDIN_BOUND_WRAPPER: &str =
@@ -80,13 +87,36 @@ impl Kafka {
     /// # Errors
     /// As [`Kafka::start`].
     pub fn start_for_load(ids: &[u32], settings: &str) -> anyhow::Result<Self> {
-        Self::start_on(vec!["-Xmx1g".into(), "-Xms1g".into()], ids, settings)
+        Self::start_on(LOAD_JVM_OPTIONS.map(String::from).into(), ids, settings)
+    }
+
+    /// As [`Kafka::start_for_load`], for one broker with a further listener.
+    ///
+    /// # Errors
+    /// As [`Kafka::start`].
+    pub fn start_relayed(listener: RelayedListener, settings: &str) -> anyhow::Result<Self> {
+        let address = own_address();
+        // Of two lines with the same key, the later one counts.
+        let settings = properties::listeners(address, Some(listener)) + settings;
+        Self::start_at(
+            LOAD_JVM_OPTIONS.map(String::from).into(),
+            &[(1, address)],
+            &settings,
+        )
     }
 
     pub(super) fn start_on(jvm: Vec<String>, ids: &[u32], settings: &str) -> anyhow::Result<Self> {
-        let temporary = tempfile::tempdir()?;
         let brokers = Vec::from_iter(ids.iter().map(|id| (*id, own_address())));
-        let mut cluster = Self::new(jvm, &brokers, temporary.path())?;
+        Self::start_at(jvm, &brokers, settings)
+    }
+
+    fn start_at(
+        jvm: Vec<String>,
+        brokers: &[(u32, Ipv4Addr)],
+        settings: &str,
+    ) -> anyhow::Result<Self> {
+        let temporary = tempfile::tempdir()?;
+        let mut cluster = Self::new(jvm, brokers, temporary.path())?;
         cluster.temporary = Some(temporary);
         cluster.format_and_launch(settings)?;
         Ok(cluster)

@@ -12,3 +12,4 @@ pub use self::api::NativeApi;
 pub(crate) use cluster::STDIN_BOUND_WRAPPER;
 pub use cluster::{Kafka, Listener, USERS, own_address, tools};
 pub use jvm::{class_path, quick_jvm_options};
+pub use properties::RelayedListener;

@@ -1,6 +1,10 @@
 //! The `server.properties` of a broker of a test.
 
-use std::{fmt::Write as _, net::Ipv4Addr, path::Path};
+use std::{
+    fmt::Write as _,
+    net::{Ipv4Addr, SocketAddr},
+    path::Path,
+};
 
 use super::{Listener, USERS, certificates};
 
@@ -12,7 +16,6 @@ const COMMON: &str = "\
 process.roles=broker,controller
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=PLAINTEXT
-listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL
 sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
 ssl.client.auth=requested
 ssl.keystore.type=PEM
@@ -47,19 +50,10 @@ pub(super) fn server(
         .iter()
         .map(|(id, address)| format!("{id}@{address}:{CONTROLLER_PORT}"))
         .collect();
-    let clients = [
-        ("PLAINTEXT", Listener::Plaintext),
-        ("SASL_PLAINTEXT", Listener::Sasl),
-        ("SSL", Listener::Tls),
-        ("SASL_SSL", Listener::SaslTls),
-    ]
-    .map(|(name, listener)| format!("{name}://{address}:{}", listener as u16))
-    .join(",");
+    let listeners = listeners(address, None);
     let mut text = format!(
-        "{COMMON}node.id={id}
+        "{COMMON}{listeners}node.id={id}
 controller.quorum.voters={}
-listeners={clients},CONTROLLER://{address}:{CONTROLLER_PORT}
-advertised.listeners={clients}
 log.dirs={}
 ssl.keystore.location={}
 ssl.truststore.location={}
@@ -85,6 +79,36 @@ ssl.truststore.location={}
         text += &jaas_config(listener);
     }
     text
+}
+
+/// A plaintext listener whose clients are sent to a TCP relay, which cannot rewrite addresses itself.
+#[derive(Debug, Clone, Copy)]
+pub struct RelayedListener {
+    /// Where the broker listens. Its other listeners have the ports 9092 to 9096.
+    pub broker: SocketAddr,
+    /// The address that the broker advertises.
+    pub relay: SocketAddr,
+}
+
+/// Returns the lines that declare a broker's listeners.
+pub(super) fn listeners(address: Ipv4Addr, relayed: Option<RelayedListener>) -> String {
+    let clients = [
+        ("PLAINTEXT", Listener::Plaintext),
+        ("SASL_PLAINTEXT", Listener::Sasl),
+        ("SSL", Listener::Tls),
+        ("SASL_SSL", Listener::SaslTls),
+    ]
+    .map(|(name, listener)| format!("{name}://{address}:{}", listener as u16))
+    .join(",");
+    let [bound, advertised] = relayed
+        .map(|it| [it.broker, it.relay].map(|address| format!(",RELAYED://{address}")))
+        .unwrap_or_default();
+    format!(
+        "listeners={clients}{bound},CONTROLLER://{address}:{CONTROLLER_PORT}
+advertised.listeners={clients}{advertised}
+listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL,RELAYED:PLAINTEXT
+"
+    )
 }
 
 /// Returns a listener's JAAS configuration. SCRAM users are stored in the cluster.
