@@ -88,6 +88,13 @@ impl Document {
     pub(crate) fn name(&self, item: &Item) -> &[u8] {
         &self.text.as_bytes()[item.name.range()]
     }
+
+    /// Parses a long integer. It is out of line, so that [`Node::view`] is small enough to inline into every type check.
+    #[cold]
+    #[inline(never)]
+    fn rounded(&self, digits: Span) -> Option<Number> {
+        self.text[digits.range()].parse().ok()
+    }
 }
 
 /// A value in a document.
@@ -125,9 +132,9 @@ impl<'d> Node<'d> {
             Stored::Unsigned(number) => View::Number(number.into()),
             Stored::Signed(number) => View::Number(number.into()),
             Stored::Float(number) => Number::from_f64(number).map_or(View::Null, View::Number),
-            Stored::LongInteger(span) => self.document.text[span.range()]
-                .parse()
-                .map_or(View::Null, View::Number),
+            Stored::LongInteger(span) => {
+                self.document.rounded(span).map_or(View::Null, View::Number)
+            }
             Stored::String(span) => View::String(&self.document.text[span.range()]),
             Stored::Array(_) => View::Array,
             Stored::Object { .. } => View::Object,

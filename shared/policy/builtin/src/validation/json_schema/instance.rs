@@ -107,6 +107,15 @@ impl<'a> json::Node<'a, Documents> for Instance<'a> {
         }
     }
 
+    fn string_length_within(&self, min: u64, max: u64) -> Option<bool> {
+        let View::String(text) = self.view() else {
+            return None;
+        };
+        let fits = |length: usize| (min..=max).contains(&(length as u64));
+        // A character has one to four bytes, so most strings need no counting.
+        Some((fits(text.len()) && fits(text.len().div_ceil(4))) || fits(text.chars().count()))
+    }
+
     /// Copies no container, so the cost depends on the schema's value alone.
     fn equals_value(&self, expected: &Value) -> bool {
         match (self.view(), expected) {

@@ -39,6 +39,18 @@ fn filter() -> Schema {
 }
 
 #[test]
+fn lengths_count_characters_of_any_width() {
+    let schema = compiled(&json!({"minLength": 2, "maxLength": 8}));
+    for character in ["a", "é", "€", "𝄞"] {
+        for count in 0..10 {
+            let text = json!(character.repeat(count));
+            let is_valid = schema.first_error_of(&text).is_none();
+            assert_eq!(is_valid, (2..=8).contains(&count), "{text}");
+        }
+    }
+}
+
+#[test]
 fn recursive_union_is_checked_once_per_level() {
     let schema = filter();
     let mut value = json!("wrong");
