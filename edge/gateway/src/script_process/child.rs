@@ -23,8 +23,7 @@ use tidegate_policies::scripting::javascript;
 
 use super::frame::{self, BUFFER_BYTES};
 
-/// Processor time of a batch at which the kernel kills the process. Every run begins in the first millisecond of its batch,
-/// and the engine stops a script much earlier if it can.
+/// Processor time of a single run at which the kernel kills the process. The engine stops a script much earlier if it can.
 const RUN_TIME_MAX: Duration = Duration::from_millis(500);
 
 /// Responds to the runs on standard input until the edge closes it.
@@ -53,6 +52,12 @@ pub(crate) fn serve() -> anyhow::Result<()> {
         let Ok(request) = frame::read(&mut requests, u64::MAX) else {
             return Ok(());
         };
+        if let Some(limit) = javascript::batch_time_limit(&request) {
+            timer.set(
+                Expiration::OneShot(limit.into()),
+                TimerSetTimeFlags::empty(),
+            )?;
+        }
         if frame::write(&mut responses, &javascript::respond(&request, &clock)?).is_err() {
             return Ok(());
         }

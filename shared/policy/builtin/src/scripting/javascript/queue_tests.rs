@@ -1,6 +1,6 @@
 //! Runs that share a batch have the results that they would have alone.
 
-use std::{collections::VecDeque, fmt, pin::pin, sync::Arc};
+use std::{collections::VecDeque, fmt, pin::pin, sync::Arc, time::Duration};
 
 use futures::{FutureExt as _, future::join_all};
 use parking_lot::Mutex;
@@ -12,7 +12,7 @@ use tidegate_policy::{
 
 use super::{
     protocol::{BATCH_RUNS_MAX, BatchResponse},
-    respond::respond,
+    respond::{batch_time_limit, respond},
     tests::Ticking,
 };
 use crate::testing::{chain, exchange, failure, services};
@@ -29,6 +29,8 @@ struct Host {
     clock: Mutex<Arc<dyn TimeAndRandom>>,
     /// The number of runs in each response.
     batches: Mutex<Vec<usize>>,
+    /// The [`batch_time_limit`] of each request that stopped the process.
+    stopped: Mutex<Vec<Option<Duration>>>,
 }
 
 impl fmt::Debug for Host {
@@ -47,6 +49,7 @@ impl Compute for Host {
 impl ScriptProcesses for Host {
     fn call(&self, request: &[u8]) -> Result<Vec<u8>, ScriptProcessError> {
         if String::from_utf8_lossy(request).contains("crashes") {
+            self.stopped.lock().push(batch_time_limit(request));
             return Err(ScriptProcessError::Stopped("killed".to_owned()));
         }
         let response = respond(request, &self.clock.lock()).unwrap();
@@ -70,6 +73,7 @@ impl Fixture {
             jobs: Mutex::default(),
             clock: Mutex::new(Arc::clone(&services.time_and_random)),
             batches: Mutex::default(),
+            stopped: Mutex::default(),
         });
         services.scripts = host.clone();
         services.slow_scripts = host.clone();
@@ -138,6 +142,14 @@ fn a_run_that_fails_or_needs_a_new_engine_affects_no_other_result() {
             assert_eq!(Fixture::new().call_together(&tenants), results);
         }
     }
+}
+
+#[test]
+fn a_run_that_stops_its_process_gets_the_full_time_only_once() {
+    let fixture = Fixture::new();
+    fixture.call_together(&["a", "crashes", "b"]);
+    let limits = [Some(Duration::from_millis(150)), None];
+    assert_eq!(*fixture.host.stopped.lock(), limits);
 }
 
 #[test]

@@ -1,11 +1,11 @@
 //! What the process of a script does with a request.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use tidegate_expression::TimeAndRandom;
 
 use super::{
-    budget::Budget,
+    budget::{Budget, TIME_MAX},
     engine,
     protocol::{BATCH_TIME_MAX, BatchResponse, RunRequest, RunResponse},
     reuse,
@@ -34,6 +34,16 @@ pub fn respond(request: &[u8], clock: &Arc<dyn TimeAndRandom>) -> postcard::Resu
         later,
         elapsed_nanos: clock.nanos().saturating_sub(started),
     })
+}
+
+/// Returns the processor time after which to kill the process, if `request` has several runs.
+///
+/// It leaves just enough time for the engine to interrupt a run. All runs are then repeated alone, so with the limit of a single
+/// run, the others would wait twice as long for one that cannot be interrupted.
+#[must_use]
+pub fn batch_time_limit(request: &[u8]) -> Option<Duration> {
+    let (_, later) = postcard::take_from_bytes::<RunRequest<'_>>(request).ok()?;
+    (!later.is_empty()).then_some(TIME_MAX * 3 / 2)
 }
 
 fn run(request: &RunRequest<'_>, clock: &Arc<dyn TimeAndRandom>) -> RunResponse {
