@@ -367,6 +367,8 @@ impl Buf for Outbox {
 
 #[cfg(test)]
 mod tests {
+    use tokio::net::{TcpListener, TcpStream};
+
     use super::*;
 
     fn framed(contents: &[&[u8]]) -> Vec<u8> {
@@ -442,6 +444,31 @@ mod tests {
             assert_eq!(frames.buffered_len(), kept);
         }
         assert_eq!(frames.buffer.capacity(), 0);
+    }
+
+    #[tokio::test]
+    async fn reader_that_waits_for_readiness_is_woken_by_data_and_by_the_end() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        let mut sender = TcpStream::connect(address).await.unwrap();
+        let (source, _sink) = listener.accept().await.unwrap().0.into_split();
+        let mut frames = FrameReader::new(Source::Clear(source), 1000);
+        // Each read begins to wait before the sender acts.
+        for byte in framed(&[b"one"]) {
+            let (read, sent) =
+                tokio::join!(biased; frames.read_when_ready(), sender.write_u8(byte));
+            sent.unwrap();
+            assert!(read.unwrap());
+        }
+        assert_eq!(frames.try_next().unwrap().unwrap(), &b"one"[..]);
+
+        let mut context = Context::from_waker(std::task::Waker::noop());
+        let cancelled = pin!(frames.read_when_ready()).poll(&mut context);
+        assert!(cancelled.is_pending());
+        assert_eq!(frames.buffer.capacity(), 0);
+        let (read, closed) = tokio::join!(biased; frames.read_when_ready(), sender.shutdown());
+        closed.unwrap();
+        assert!(!read.unwrap());
     }
 
     #[tokio::test]

@@ -214,24 +214,62 @@ impl WorkerApi {
 mod tests {
     use std::collections::BTreeSet;
 
+    use tidegate_edge_core::metrics::APIS_COUNTED_MAX;
+    use tidegate_model::{ApiId, ApiObject};
+
     use super::*;
     use crate::compile::{
         compile, compile_changes,
         tests::{definition, node, object, snapshot},
     };
 
-    #[test]
-    fn deployment_keeps_the_state_of_other_apis() {
-        let api = |id: &str| object(definition(id, &format!("/{id}")));
-        let change = |view: &WorkerSnapshot, id: &str, apis| {
-            let (changed, ids) = (snapshot(apis, Vec::new()), BTreeSet::from([id.to_owned()]));
-            let compiled = compile_changes(&changed, &ids, view.snapshot().unwrap(), &node(&[]));
-            view.updated(Some(Arc::new(compiled.snapshot)))
-        };
-        let info = |view: &WorkerSnapshot, id: &str| Arc::clone(view.route_to(id).unwrap().info);
+    fn api(id: &str) -> Arc<ApiObject> {
+        object(definition(id, &format!("/{id}")))
+    }
+
+    /// Serves `b10` to `b89`, which are in two chunks.
+    fn first_view() -> WorkerSnapshot {
         let all = (10..90).map(|number| api(&format!("b{number}"))).collect();
         let compiled = compile(&snapshot(all, Vec::new()), None, &node(&[]));
-        let first = WorkerSnapshot::default().updated(Some(Arc::new(compiled.snapshot)));
+        WorkerSnapshot::default().updated(Some(Arc::new(compiled.snapshot)))
+    }
+
+    fn change(view: &WorkerSnapshot, id: &str, apis: Vec<Arc<ApiObject>>) -> WorkerSnapshot {
+        let (changed, ids) = (snapshot(apis, Vec::new()), BTreeSet::from([id.to_owned()]));
+        let compiled = compile_changes(&changed, &ids, view.snapshot().unwrap(), &node(&[]));
+        view.updated(Some(Arc::new(compiled.snapshot)))
+    }
+
+    #[test]
+    fn full_table_of_counters_is_pruned_again_only_after_a_removal() {
+        let metrics = WorkerMetrics::default();
+        // Returns the counters that further APIs share.
+        let fill = || {
+            let add = |id: &str| metrics.api(&ApiId::parse(id).unwrap(), |_| true);
+            for number in 0..APIS_COUNTED_MAX {
+                add(&format!("old{number}"));
+            }
+            add("further")
+        };
+        let counters = |view: &WorkerSnapshot, id: &str| {
+            Arc::clone(view.counters(&view.route_to(id).unwrap(), &metrics))
+        };
+        let (first, shared) = (first_view(), fill());
+        let own = counters(&first, "b88");
+        assert!(!Arc::ptr_eq(&own, &shared));
+
+        fill();
+        let added = change(&first, "a", vec![api("a")]);
+        assert!(Arc::ptr_eq(&counters(&added, "b89"), &shared));
+        let removed = change(&added, "a", Vec::new());
+        assert!(!Arc::ptr_eq(&counters(&removed, "b89"), &shared));
+        assert!(Arc::ptr_eq(&counters(&removed, "b88"), &own));
+    }
+
+    #[test]
+    fn deployment_keeps_the_state_of_other_apis() {
+        let info = |view: &WorkerSnapshot, id: &str| Arc::clone(view.route_to(id).unwrap().info);
+        let first = first_view();
         let before = info(&first, "b89");
 
         let added = change(&first, "a", vec![api("a")]);

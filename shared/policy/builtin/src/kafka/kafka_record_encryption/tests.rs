@@ -1,3 +1,4 @@
+use std::collections::BTreeSet;
 use std::sync::{
     Arc,
     atomic::{AtomicU8, AtomicU64, Ordering::Relaxed},
@@ -9,7 +10,10 @@ use futures::{FutureExt as _, executor::block_on, future::ready};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tidegate_expression::TimeAndRandom;
-use tidegate_model::RECORD_ENCRYPTION as NAME;
+use tidegate_model::{
+    RECORD_ENCRYPTION as NAME,
+    api::{OnExpressionError, Step},
+};
 use tidegate_policy::{
     ApiInfo, ApiSecrets, CompileContext, CompiledPolicy, ENCRYPTION_HEADER, KafkaRecord,
     KafkaRecords, KafkaStep, KafkaVerdict, KeyBytes, KeyCache, KeyCall, KeyError, KeyUse, Phase,
@@ -22,7 +26,9 @@ use super::{
     slot::{Clock, Lifetime, Miss, Slot},
 };
 use crate::{
+    compile_steps,
     registry::find,
+    routing::shared_policy_group::NoGroups,
     secrets::find_keys,
     testing::{
         chain, compile_error, connection, example, failure, message_exchange, record, services,
@@ -104,14 +110,7 @@ impl Vault {
     }
 
     fn step(self: &Arc<Self>, phase: Phase, configuration: &Value) -> Arc<dyn KafkaRecords> {
-        let ctx = CompileContext {
-            phase,
-            environment: "",
-            api: "shop",
-            files: None,
-            has_strict_conditions: false,
-            is_kafka: true,
-        };
+        let ctx = kafka_context(phase);
         let compiled = find(NAME).unwrap().compile(configuration, &ctx).unwrap();
         let CompiledPolicy::Kafka(policy) = compiled.policy else {
             panic!("not for Kafka")
@@ -123,6 +122,17 @@ impl Vault {
             KafkaStep::Records(step) => step,
             other => panic!("{other:?}"),
         }
+    }
+}
+
+fn kafka_context(phase: Phase) -> CompileContext<'static> {
+    CompileContext {
+        phase,
+        environment: "",
+        api: "shop",
+        files: None,
+        has_strict_conditions: false,
+        is_kafka: true,
     }
 }
 
@@ -279,6 +289,46 @@ fn the_cipher_of_a_batch_reuses_its_buffer_and_declines_altered_values() {
             altered[at] ^= 1;
             assert_eq!(decrypt.convert(&altered, &mut opened), None);
         }
+    }
+}
+
+#[test]
+fn a_step_of_a_flow_offers_its_cipher_unless_it_has_a_message_condition() {
+    for condition in [None, Some("{#message.key == 'k'}")] {
+        let step = Step {
+            policy: NAME.to_owned(),
+            name: String::new(),
+            description: String::new(),
+            enabled: true,
+            configuration: example(NAME),
+            condition: None,
+            message_condition: condition.map(str::to_owned),
+            on_expression_error: OnExpressionError::Default,
+        };
+        let flow = compile_steps(&[step], "publish", &kafka_context(PUBLISH), &NoGroups).unwrap();
+        let mut connection = connection();
+        Vault::new().grant(&mut connection.api);
+        let bound = flow.bind(&Arc::new(connection)).unwrap();
+        let [KafkaStep::Records(step)] = bound.as_slice() else {
+            panic!("{bound:?}")
+        };
+        let produced = pass(step, &hello()).unwrap();
+        assert!(produced.is_encrypted());
+        assert_eq!(step.cipher(&produced).is_some(), condition.is_none());
+    }
+}
+
+#[test]
+fn the_cipher_and_its_step_never_use_the_same_nonce() {
+    let step = Vault::new().step(PUBLISH, &example(NAME));
+    let (mut values, mut buffer) = (BTreeSet::new(), Vec::new());
+    // The key and the plaintext stay the same, so only the nonce makes the values differ.
+    for _ in 0..3 {
+        let produced = pass(&step, &hello()).unwrap();
+        assert!(values.insert(produced.value.bytes().unwrap().to_vec()));
+        let cipher = step.cipher(&produced).unwrap();
+        let range = cipher.convert(b"hello", &mut buffer).unwrap();
+        assert!(values.insert(buffer[range].to_vec()));
     }
 }
 
