@@ -116,9 +116,9 @@ fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
 	UPDATE_GENERATED=1 $(run_tests) --tests -E 'binary(/^(console_names|reference)$$/) | test(the_reference_page_is_current)'
 
-bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", "http filters", policies, gravitee, kafka, kafka-writes, kafka-encryption, messages, webhooks, llm, neighbours, score, migration or "control PART…" for a part, soak for an hour of traffic
+bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", "http filters", "http workers", policies, gravitee, kafka, kafka-writes, kafka-encryption, messages, webhooks, llm, neighbours, score, migration or "control PART…" for a part, soak for an hour of traffic
 	sh tools/setup-peers.sh
-	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" "http filters" policies gravitee kafka kafka-writes kafka-encryption messages webhooks llm neighbours score migration control); do \
+	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" "http filters" "http workers" policies gravitee kafka kafka-writes kafka-encryption messages webhooks llm neighbours score migration control); do \
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
 phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge
