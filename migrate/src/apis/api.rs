@@ -11,7 +11,7 @@ use tidegate_model::deployed_part::is_served;
 use super::{
     assets,
     categories::Categories,
-    contents, definition,
+    contents, definition, deleted_groups,
     dependencies::Dependencies,
     findings::Findings,
     json::{copy, list, remove, set},
@@ -108,13 +108,17 @@ impl Translator<'_> {
         remove(&mut draft, &CONTENT_FIELDS);
 
         let deployed = self.deployed(api, &mut draft, findings);
-        let (mut draft, deployed) =
+        let (mut draft, mut deployed) =
             versions::choose(draft, deployed, findings, |document, findings| {
                 definition::check(document, &self.dependencies, findings)
             })?;
-        match &deployed {
+        deleted_groups::remove_steps(&mut draft, &self.dependencies, findings);
+        match &mut deployed {
             Deployed::Draft | Deployed::Unknown => self.dependencies.require(&draft, findings),
-            Deployed::Earlier(earlier) => self.dependencies.require(&earlier.0, findings),
+            Deployed::Earlier(earlier) => {
+                deleted_groups::remove_steps(&mut earlier.0, &self.dependencies, findings);
+                self.dependencies.require(&earlier.0, findings);
+            }
             _ => {}
         }
         copy(&contents, &mut draft, |_| true);

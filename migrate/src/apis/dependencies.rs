@@ -103,6 +103,14 @@ impl Dependencies {
         self.organization = Some(organization);
     }
 
+    /// Returns whether Gravitee certainly has no such group. Groups are read after APIs, so it is not a new one.
+    pub(super) fn is_deleted_group(&self, reference: &str) -> bool {
+        !self.has_unread_groups
+            && !reference.is_empty()
+            && !self.groups.contains_key(reference)
+            && self.groups.values().all(|group| group.key.id != reference)
+    }
+
     /// Checks the steps that the assets add to an API.
     pub(super) fn check(&self, api: &Api) -> Verdict {
         let organization = match self
@@ -155,7 +163,7 @@ impl Dependencies {
                     .get(reference)
                     .map_or(reference, |group| group.name.as_str());
                 let message = format!(
-                    "Gravitee skips this step, because the shared policy group {name:?} is deleted or not deployed. Here the step still runs if the group has moved earlier, and otherwise the API is a stopped draft: deploy the group or remove the step"
+                    "Gravitee skips this step, because the shared policy group {name:?} is not deployed. Here the step still runs if the group has moved earlier, and otherwise the API is a stopped draft: deploy the group or remove the step"
                 );
                 findings.needs_work(MISSING_GROUP, &path, &message);
             }

@@ -7,6 +7,7 @@ mod assets;
 mod categories;
 mod contents;
 mod definition;
+mod deleted_groups;
 mod dependencies;
 mod findings;
 mod json;

@@ -7,7 +7,7 @@ use super::MISSING_GROUP;
 use crate::{
     names::Existing,
     output::{Output, Severity},
-    source::{Api, Dictionary, Group, Installation, Organization, Plan, Role},
+    source::{Api, Dictionary, Group, Installation, Organization, Plan, Role, SharedGroup, Unread},
     translate::{TranslateOptions, translate},
 };
 
@@ -388,7 +388,7 @@ fn a_dry_run_finds_missing_groups_dictionaries_and_terms() {
     );
     document["plans"][0]["generalConditions"] = json!("gone");
     let out = run(&installation(&document, &document));
-    for code in [MISSING_GROUP, "missing-dictionary", "no-terms"] {
+    for code in ["deleted-shared-group", "missing-dictionary", "no-terms"] {
         assert_eq!(
             out.findings.iter().filter(|it| it.code == code).count(),
             1,
@@ -417,4 +417,50 @@ fn a_stopped_api_never_takes_the_path_of_one_that_runs() {
             [("old", expected)]
         );
     }
+}
+
+#[test]
+fn a_step_is_left_out_only_if_its_group_is_certainly_deleted() {
+    let step = json!({"policy": "shared-policy-group-policy", "configuration": {"sharedPolicyGroupId": "guard"}});
+    let mut document = with("flows", json!([{"request": [step]}]));
+    document["plans"][0]["flows"] = json!([{"response": [step]}]);
+    let deleted = installation(&definition(), &document);
+    let (mut undeployed, mut unread) = (deleted.clone(), deleted.clone());
+    undeployed.shared_groups.push(SharedGroup {
+        id: "guard".to_owned(),
+        name: "Guard".to_owned(),
+        draft: Secret(json!({"apiType": "PROXY", "phase": "REQUEST"})),
+        ..SharedGroup::default()
+    });
+    unread.unread.push(Unread {
+        kind: ItemKind::SharedPolicyGroup,
+        id: None,
+        api: None,
+        reason: String::new(),
+    });
+    for (source, steps, code) in [
+        (deleted, 0, None),
+        (undeployed, 2, Some(MISSING_GROUP)),
+        (unread, 2, Some(WAITS_FOR_ASSET)),
+    ] {
+        let out = run(&source);
+        let running = body(&out).running_version().to_string();
+        assert_eq!(running.matches("sharedPolicyGroupId").count(), steps);
+        assert_eq!(work(&out).pop(), code);
+    }
+}
+
+#[test]
+fn an_oversized_draft_does_not_hold_up_the_deployed_version() {
+    let draft = with(
+        "properties",
+        json!([{"key": "a", "value": "x".repeat(4 << 20)}]),
+    );
+    let out = run(&installation(&draft, &definition()));
+    assert!(body(&out).is_active());
+    assert!(
+        out.findings
+            .iter()
+            .any(|it| it.message.contains("at most 4194304 bytes"))
+    );
 }

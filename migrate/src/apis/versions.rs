@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_migration_item::{Deployed, Secret};
-use tidegate_model::{Notice, NoticeCode, Violation};
+use tidegate_model::{Notice, NoticeCode, Violation, document::SOURCE_BYTES_MAX};
 
 use super::findings::Findings;
 
@@ -40,6 +40,10 @@ pub(super) fn choose(
     findings: &mut Findings<'_>,
     check: impl Fn(Value, &mut Findings<'_>) -> Checked,
 ) -> Option<(Value, Deployed)> {
+    let check = |document: Value, findings: &mut Findings<'_>| -> Checked {
+        check_size(&document)?;
+        check(document, findings)
+    };
     let (deployed, earlier) = match deployed {
         Deployed::Earlier(earlier) if earlier.0 == draft => (Deployed::Draft, None),
         Deployed::Earlier(earlier) => {
@@ -77,6 +81,18 @@ pub(super) fn choose(
         }
         (None, None) => None,
     }
+}
+
+fn check_size(document: &Value) -> Result<(), Vec<Violation>> {
+    let size = document.to_string().len();
+    if size <= SOURCE_BYTES_MAX {
+        return Ok(());
+    }
+    Err(vec![Violation::with_reason(
+        "",
+        &format!("{size} bytes"),
+        format!("at most {SOURCE_BYTES_MAX} bytes"),
+    )])
 }
 
 fn report(subject: &str, checked: Checked, findings: &mut Findings<'_>) -> Option<Version> {

@@ -87,6 +87,15 @@ pub(super) fn translate(
                 .members
                 .iter()
                 .any(|it| mapped_users.contains(&it.user_id));
+        if outlasts_claims {
+            let message = "a plan or page excludes it, so no login ends its migrated memberships: a user whose claims no longer give this group keeps its pages and sharding tags until you remove them from it";
+            out.differs(
+                &key_of(group),
+                "membership-outlasts-login",
+                "members",
+                message,
+            );
+        }
         for (scope, used) in [
             (Scope::Api, &of_apis),
             (Scope::Application, &of_applications),

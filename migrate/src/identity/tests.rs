@@ -256,7 +256,9 @@ fn a_login_ends_mapped_roles_but_no_exclusion() {
         |out: &Output| Vec::from_iter(item(out, "ada").grants.iter().map(|it| it.is_mapped));
     assert_eq!(flags(&run(&source, None).1), [false, true]);
     source.identity_providers[0].replaces_roles = true;
+    assert!(!has(&run(&source, None).1, "membership-outlasts-login"));
     exclude_team(&mut source);
+    assert!(has(&run(&source, None).1, "membership-outlasts-login"));
     // The environment, the group, and its role group.
     assert_eq!(flags(&run(&source, None).1), [true, false, true]);
     assert_eq!(api_members(&source), ["team-api-owner OWNER"]);

@@ -14,7 +14,6 @@ use tonic::{Code, Response, Status};
 
 use crate::{
     args::Global,
-    commands::apis::MESSAGE_BYTES_MAX,
     connection::{self, Cluster, Login},
     failure::{Failure, is_retryable},
 };
@@ -139,17 +138,8 @@ impl Target for ClusterTarget<'_> {
     async fn send(&self, call: Call<'_>) -> Result<MigrateItemResponse, Failure> {
         let item = match call.item.map(serde_json::to_vec).transpose() {
             Ok(item) => item.unwrap_or_default(),
-            Err(error) => return Ok(failed("rejected", format!("cannot encode it: {error}"))),
+            Err(error) => return Ok(rejected(format!("cannot encode it: {error}"))),
         };
-        if item.len() > MESSAGE_BYTES_MAX {
-            let limit = MESSAGE_BYTES_MAX >> 20;
-            return Ok(failed(
-                "too-large",
-                format!(
-                    "it has more than {limit} MiB, so nothing of it has changed here; remove pages or media in Gravitee"
-                ),
-            ));
-        }
         let request = &MigrateItemRequest {
             environment: self.session.global.environment.clone(),
             source: Some(self.source.clone()),
@@ -173,7 +163,7 @@ impl Target for ClusterTarget<'_> {
                     Code::InvalidArgument | Code::OutOfRange | Code::Aborted | Code::Internal
                 ) =>
             {
-                Ok(failed("rejected", Failure::from(status).to_string()))
+                Ok(rejected(Failure::from(status).to_string()))
             }
             Err(status) => {
                 Err(Failure::from(status).map_message(|message| format!("{}: {message}", call.key)))
@@ -182,11 +172,11 @@ impl Target for ClusterTarget<'_> {
     }
 }
 
-fn failed(code: &str, message: String) -> MigrateItemResponse {
+fn rejected(message: String) -> MigrateItemResponse {
     MigrateItemResponse {
         outcome: Outcome::Failed.into(),
         problems: vec![Notice {
-            code: code.to_owned(),
+            code: "rejected".to_owned(),
             message,
             ..Notice::default()
         }],

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::consumers::SubscriptionState;
 
-/// It can only restrict an object, and leaves its memberships as they are.
+/// It can only restrict an object. Memberships stay as they are, except those of an archived application.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Withdrawal {

@@ -101,6 +101,14 @@ fn draft(fixture: &Fixture) -> Value {
     .unwrap()
 }
 
+fn edit_draft(fixture: &mut Fixture, item: &Item) {
+    let mut mine = definition("mine");
+    mine["plans"] = draft(fixture)["plans"].take();
+    fixture
+        .with(&item.key, |cx| documents::store(cx, Kind::Api, &mine))
+        .unwrap();
+}
+
 fn live(fixture: &Fixture) -> Option<ApiObject<Value>> {
     lookup::live_object(&fixture.cluster.state, ENV, ID).unwrap()
 }
@@ -129,11 +137,7 @@ fn the_deployed_version_runs_and_a_new_draft_does_not_redeploy_it() {
 fn withdrawals_reach_an_edited_api_without_deploying_its_draft() {
     let first = api(|_| {});
     let mut fixture = migrated(&first);
-    fixture
-        .with(&first.key, |cx| {
-            documents::store(cx, Kind::Api, &definition("mine"))
-        })
-        .unwrap();
+    edit_draft(&mut fixture, &first);
     let narrower = api(|body| {
         body.exposure.plans.remove("free");
         body.exposure
@@ -413,11 +417,7 @@ fn a_shared_group_that_was_not_deployed_stops_its_api_only_if_it_adds_protection
 fn an_edited_api_starts_again_with_gravitee_unless_it_lacks_a_protection() {
     let first = api(|_| {});
     let mut fixture = migrated(&first);
-    fixture
-        .with(&first.key, |cx| {
-            documents::store(cx, Kind::Api, &definition("mine"))
-        })
-        .unwrap();
+    edit_draft(&mut fixture, &first);
     for (next, expected) in [
         (first, true),
         (
@@ -542,5 +542,36 @@ fn an_unchanged_api_repeats_its_differences() {
         let response = fixture.put(&Apis, &orders);
         assert_outcome(&response, outcome);
         assert_eq!(response.notices[0].code, "no-terms");
+    }
+}
+
+#[test]
+fn every_run_reports_a_protection_that_an_edited_api_lacks() {
+    let signed = |letter: &str| {
+        let settings = json!({"signature": "HMAC_HS256", "publicKeyResolver": "GIVEN_KEY", "resolverParameter": letter.repeat(32)});
+        deployed(|it| {
+            it["plans"][0]["security"] = json!({"type": "jwt", "configuration": settings})
+        })
+    };
+    let guarded = deployed(|it| it["flows"] = json!([{"request": [deny()]}]));
+    for (first, next) in [(signed("a"), signed("b")), (deployed(|_| {}), guarded)] {
+        for was_rejected in [false, true] {
+            let mut fixture = migrated(&first);
+            if was_rejected {
+                update(&mut fixture, &without_dictionary(next.clone()));
+            }
+            edit_draft(&mut fixture, &first);
+            for _ in 0..2 {
+                let response = update(&mut fixture, &next);
+                assert_outcome(&response, Outcome::EditedHere);
+                assert!(
+                    response
+                        .problems
+                        .iter()
+                        .any(|it| it.code == "missing-protection"),
+                    "{response:?}"
+                );
+            }
+        }
     }
 }

@@ -2,13 +2,17 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tidegate_control_access::{Membership, Target};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, resource};
 use tidegate_control_admin_subscriptions::applications::{ApplicationType, validate};
-use tidegate_migration_item::{ApplicationBody, Body, Item};
+use tidegate_migration_item::{ApplicationBody, Body, Item, ItemKey, ItemKind};
 use tidegate_model::Violation;
 use tidegate_state::{ApplicationId, ApplicationRecord, Collection as _, ResourceKind, query};
 
-use crate::importer::{Context, Importer};
+use crate::{
+    importer::{Context, Importer},
+    objects::PAGE_MAX,
+};
 
 /// The importer of applications.
 pub(crate) struct Applications;
@@ -48,6 +52,10 @@ impl Importer for Applications {
         };
         validate(&record)?;
         drop_taken_client_id(cx, &mut record)?;
+        if body.is_archived && has_own_access(cx, &record.id)? {
+            let message = "Gravitee has archived it, but the members or subscriptions that it got here still work: remove those, or delete it";
+            cx.needs_work("archived-in-use", "status", message);
+        }
         cx.memo = json!(Memo {
             client_id: digest(&record.client_id),
             client_certificate: digest(&body.client_certificate),
@@ -146,6 +154,31 @@ impl Importer for Applications {
             &stored,
         )?;
         cx.merge(write)
+    }
+}
+
+/// Returns whether an application that has lost Gravitee's members has others, or an open subscription that was created here.
+fn has_own_access(cx: &Context<'_>, id: &ApplicationId) -> Result<bool, AdminError> {
+    let mut after = None::<String>;
+    loop {
+        let page = query::subscriptions_of_application(
+            &cx.after,
+            cx.environment,
+            id,
+            after.as_deref(),
+            PAGE_MAX,
+        )?;
+        for one in page.items.into_iter().map(|it| it.value) {
+            let key = ItemKey::new(ItemKind::Subscription, one.id.as_str());
+            if one.status().is_open() && cx.resolve(&key)?.is_none() {
+                return Ok(true);
+            }
+        }
+        after = page.next;
+        if after.is_none() {
+            let target = Target::application(cx.environment, id);
+            return Ok(!Membership::all_in(&cx.after, &target)?.is_empty());
+        }
     }
 }
 

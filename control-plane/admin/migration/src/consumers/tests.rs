@@ -15,7 +15,7 @@ use tidegate_state::{
 };
 
 use super::{Applications, Subscriptions};
-use crate::testing::Fixture;
+use crate::{importer::Importer as _, testing::Fixture};
 
 /// Has the APIs `shop` and `other`, each with a key plan and a push plan, and the application `app`.
 fn fixture() -> Fixture {
@@ -304,4 +304,22 @@ fn a_missing_plan_is_blamed_on_its_api() {
         &subscription("s", |it| it.plan_id = "new".into()),
     );
     assert!(response.problems[0].message.contains("its API"));
+}
+
+#[test]
+fn every_run_reports_an_archived_application_that_has_subscribed_here() {
+    let (mut fixture, own) = (fixture(), subscription("own", |_| {}));
+    fixture
+        .with(&own.key, |cx| Subscriptions.put(cx, &own, 0))
+        .unwrap();
+    let body = ApplicationBody {
+        is_archived: true,
+        ..ApplicationBody::default()
+    };
+    let archived = item(ItemKind::Application, "app", Body::Application(body));
+    for _ in 0..2 {
+        fixture.restrict(&Applications, &archived);
+        let response = fixture.put(&Applications, &archived);
+        assert_eq!(response.problems[0].code, "archived-in-use");
+    }
 }

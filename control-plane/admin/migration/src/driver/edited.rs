@@ -19,9 +19,9 @@ impl<'a> Transaction<'a> {
             self.importer.merge(&mut self.cx, &job.item)?;
         }
         let mut missing = Vec::new();
-        if self.record.written != self.digest
-            && !self.unmerged_digest()?.matches(&self.record.unmerged)
-        {
+        let has_conflict = self.record.written != self.digest
+            && !self.unmerged_digest()?.matches(&self.record.unmerged);
+        if has_conflict {
             let key = self.cx.key;
             let message = format!(
                 "it has changed both here and in Gravitee, and keeps its settings here: make the same change here, \
@@ -29,6 +29,12 @@ impl<'a> Transaction<'a> {
                 key.kind, key.id
             );
             self.cx.needs_work("edit-conflict", "", message);
+        }
+        // An item that was stored before the edit may never have been deployed, and neither may its assets.
+        if has_conflict
+            || self.record.status == Status::Incomplete
+            || self.missing_asset()?.is_some()
+        {
             missing = self.importer.missing_protections(&self.cx, &job.item)?;
         }
         if !missing.is_empty() {

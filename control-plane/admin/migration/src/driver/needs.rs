@@ -34,7 +34,8 @@ impl Transaction<'_> {
         Ok(self.is_written() && self.missing_asset()?.is_none())
     }
 
-    fn missing_asset(&self) -> Result<Option<&ItemKey>, AdminError> {
+    /// Returns an asset that the item needs, and that does not run as in Gravitee.
+    pub(super) fn missing_asset(&self) -> Result<Option<&ItemKey>, AdminError> {
         for key in self.job.item.needs.iter().filter(|it| it.kind.is_asset()) {
             if !self.is_ready(key)? {
                 return Ok(Some(key));

@@ -2,7 +2,7 @@
 
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
-use tidegate_migration_item::{Body, Withdrawal};
+use tidegate_migration_item::{Body, ItemKind, Withdrawal};
 use tidegate_proto::admin::v1::migrate_item_response::Outcome;
 use tidegate_state::StateReader;
 
@@ -99,6 +99,10 @@ fn restrict(txn: &mut Transaction<'_>) -> Result<(), AdminError> {
 fn withdraw(txn: &mut Transaction<'_>, withdrawal: &Withdrawal) -> Result<(), AdminError> {
     txn.importer
         .withdraw(&mut txn.cx, &txn.record.local_id, withdrawal)?;
+    // The members of an archived application could give it new credentials.
+    if txn.cx.key.kind == ItemKind::Application {
+        txn.reconcile_grants(Mode::Restrict)?;
+    }
     if txn.outcome() == Outcome::Updated || txn.cx.memo != txn.record.memo {
         // The next whole item is applied even if it equals the last one.
         txn.record.restricted.clear();
