@@ -1,4 +1,4 @@
-//! The JavaScript that the migration guide gives for Groovy. The rows of its table form one script.
+//! The JavaScript that the manual gives for Groovy. The rows of its table form one script.
 
 use std::{fs, process::Command};
 
@@ -44,7 +44,7 @@ spec:
 
 #[test]
 fn the_javascript_for_groovy_works_as_written() -> anyhow::Result<()> {
-    let page = read_page("docs/guides/gravitee-migration.md")?;
+    let page = read_page("docs/guides/groovy-scripts.md")?;
     let (_, table) = page
         .split_once("| Groovy | JavaScript |\n| --- | --- |\n")
         .context("the guide has no table")?;
