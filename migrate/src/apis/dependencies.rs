@@ -183,7 +183,7 @@ impl Dependencies {
                 .iter()
                 .find(|([key], one)| one.is_running && key.dictionary == read.dictionary);
             let is_missing = match (found.map(|(_, one)| &one.asset), &read.entry) {
-                (None, _) => self.unread_dictionaries.is_empty(),
+                (None, None) => self.unread_dictionaries.is_empty(),
                 (Some(Some(Asset::Dictionary(dictionary))), Some(entry)) => {
                     matches!(&dictionary.source, DictionarySource::Manual(all) if !all.contains_key(entry))
                 }

@@ -25,10 +25,10 @@ fn the_rules_for_publishers_and_clients_still_hold() -> anyhow::Result<()> {
     let apply = publisher.apply_line(&api("new", "  tags: [internal]\n"))?;
     publisher.fails(&format!("{apply} --deploy"), "only accepted drafts")?;
 
-    let members = admin.json(&format!(
-        "member list --group {}",
-        report.name(&model.groups[0].id)
-    ))?;
+    let group = report.name(&model.groups[0].id);
+    let members = migration
+        .system
+        .json(&["member", "list", "--group", group])?;
     let mapped = members
         .as_array()
         .context("a list")?
