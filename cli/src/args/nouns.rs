@@ -382,6 +382,9 @@ pub(crate) struct NewSubscription {
         conflicts_with_all = WEBHOOK_FLAGS
     )]
     pub file: Option<PathBuf>,
+    /// Import the file's other entries if one is rejected
+    #[arg(long, requires = "file", conflicts_with = "api")]
+    pub keep_going: bool,
     #[command(flatten)]
     pub webhook: WebhookArgs,
 }

@@ -34,9 +34,9 @@ const SECRET_COLUMNS: &[Column] = &[
 /// A subscription, after its number in the file.
 type Entry = (usize, CreateSubscriptionRequest);
 
-/// Imports the subscriptions of a file in batches; subscriptions that exist get the keys. A rejected entry stops no other.
-/// After any other error the earlier batches stay, and the same command continues from there.
-pub(super) async fn create(global: &Global, file: &Path) -> Result<(), Failure> {
+/// Imports the subscriptions of a file in batches; subscriptions that exist get the keys. Batches before a failed one stay, and
+/// the same command continues from there. With `keep_going`, a rejected entry does not fail its batch.
+pub(super) async fn create(global: &Global, file: &Path, keep_going: bool) -> Result<(), Failure> {
     let content = sources::read_one(file, subscription_entries::FILE_BYTES_MAX)?;
     let requests = subscription_entries::parse(&file.display().to_string(), &content)
         .map_err(|violation| Failure::failed(violation.to_string()))?;
@@ -50,7 +50,9 @@ pub(super) async fn create(global: &Global, file: &Path) -> Result<(), Failure> 
     let (mut import, mut outcome) = (Import::default(), Ok(()));
     let progress = Progress::steps("importing", entries.len(), "subscriptions");
     for batch in entries.chunks((WEBHOOK_BYTES_MAX / largest).clamp(1, BATCH_MAX)) {
-        outcome = import.send(global, &mut client, batch.to_vec()).await;
+        outcome = import
+            .send(global, &mut client, batch.to_vec(), keep_going)
+            .await;
         if outcome.is_err() {
             break;
         }
@@ -82,12 +84,13 @@ struct Import {
 }
 
 impl Import {
-    /// Sends a batch, and again without each entry that the node rejects.
+    /// Sends a batch. With `keep_going`, sends it again without each entry that the node rejects.
     async fn send(
         &mut self,
         global: &Global,
         client: &mut SubscriptionServiceClient<Cluster>,
         mut batch: Vec<Entry>,
+        keep_going: bool,
     ) -> Result<(), Failure> {
         while !batch.is_empty() {
             let request = CreateSubscriptionsRequest {
@@ -113,8 +116,13 @@ impl Import {
                             &format!("entry {number}"),
                         )
                     };
-                    self.rejected
-                        .push(Failure::from(status).map_message(in_file));
+                    let failure = Failure::from(status).map_message(in_file);
+                    if !keep_going {
+                        return Err(failure.map_message(|message| {
+                            format!("{message}; --keep-going imports the other entries")
+                        }));
+                    }
+                    self.rejected.push(failure);
                 }
             }
         }

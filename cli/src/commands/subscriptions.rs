@@ -64,7 +64,7 @@ pub(super) async fn client(global: &Global) -> Result<SubscriptionServiceClient<
 pub(super) async fn run(global: &Global, command: SubscriptionCommand) -> Result<(), Failure> {
     match command {
         SubscriptionCommand::Create(args) => match &args.file {
-            Some(file) => subscription_file::create(global, file).await,
+            Some(file) => subscription_file::create(global, file, args.keep_going).await,
             None => create(global, *args).await,
         },
         SubscriptionCommand::List { api, app } => {

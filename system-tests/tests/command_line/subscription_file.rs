@@ -7,7 +7,7 @@ use tidegate_testkit::{System, Upstream};
 use crate::definitions::{TIDEGATE, keyed};
 
 #[test]
-fn a_rejected_entry_stops_no_other() -> anyhow::Result<()> {
+fn a_rejected_entry_fails_its_batch_without_keep_going() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("orders")?;
     system.deploy("api.yaml", &keyed("Orders", "/orders", upstream.address()))?;
@@ -19,6 +19,12 @@ fn a_rejected_entry_stops_no_other() -> anyhow::Result<()> {
     ]);
     let file = system.write("subscriptions.json", &entries.to_string())?;
     let run = system.run(&["subscription", "create", "-f", &file])?;
+    ensure!(run.code == 1 && system.json(&["subscription", "list"])? == json!([]));
+    for expected in ["new: 0,", "entry ", "--keep-going"] {
+        ensure!(run.stderr.contains(expected), "{}", run.stderr);
+    }
+
+    let run = system.run(&["subscription", "create", "-f", &file, "--keep-going"])?;
     ensure!(run.code == 1 && run.stdout.contains("the-key-it-has"));
     for expected in ["new: 1,", "entry 1.api_key", "entry 3: plan", "2 of 3"] {
         ensure!(run.stderr.contains(expected), "{}", run.stderr);
