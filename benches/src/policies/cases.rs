@@ -70,7 +70,7 @@ impl Cases {
 
 impl Case {
     pub(super) fn is_kafka(&self) -> bool {
-        self.policy.starts_with("kafka-")
+        self.phase == Phase::Connect || self.policy.starts_with("kafka-")
     }
 
     pub(super) fn title(&self) -> String {

@@ -58,33 +58,15 @@ impl Gateway {
             &["--edge-config", path_text(&file)?],
         )?;
 
-        let Cases {
-            resources,
-            group,
-            cases,
-        } = Cases::read(upstream.address(), &issuer.public_key()?)?;
-        edge.system.deploy("group.json", &group.to_string())?;
-        let (mut documents, broker) = (Vec::new(), broker::start()?);
-        for (index, case) in cases.iter().enumerate() {
-            let step = json!({"policy": case.policy, "configuration": case.configuration});
-            let steps = [&case.before[..], &[step]].concat();
-            let phase = format!("{:?}", case.phase).to_lowercase();
-            let flows = json!([{"name": "case", phase: steps}]);
-            let api = if case.is_kafka() {
-                kafka_api(index, broker, flows)?
-            } else {
-                let mut api = http_api(index, upstream.address(), case, &flows);
-                api.resources = Some(resources.clone());
-                api.manifest()
-            };
-            documents.push(api.to_string());
-        }
+        let cases = Cases::read(upstream.address(), &issuer.public_key()?)?;
+        edge.system.deploy("group.json", &cases.group.to_string())?;
+        let documents = manifests(&cases, upstream.address(), broker::start()?)?;
         edge.system
             .deploy("apis.yaml", &documents.join("\n---\n"))?;
         Ok(Self {
             edge,
             upstream,
-            cases,
+            cases: cases.cases,
             issuer,
             signer,
             kafka_host,
@@ -100,6 +82,30 @@ impl Gateway {
 /// Returns the name of the API of a case, which is also its path.
 pub(super) fn name(index: usize) -> String {
     format!("case-{index}")
+}
+
+/// Returns the API of each case.
+fn manifests(
+    cases: &Cases,
+    upstream: SocketAddr,
+    broker: SocketAddr,
+) -> anyhow::Result<Vec<String>> {
+    let mut documents = Vec::new();
+    for (index, case) in cases.cases.iter().enumerate() {
+        let step = json!({"policy": case.policy, "configuration": case.configuration});
+        let steps = [&case.before[..], &[step]].concat();
+        let phase = format!("{:?}", case.phase).to_lowercase();
+        let flows = json!([{"name": "case", phase: steps}]);
+        let api = if case.is_kafka() {
+            kafka_api(index, broker, flows)?
+        } else {
+            let mut api = http_api(index, upstream, case, &flows);
+            api.resources = Some(cases.resources.clone());
+            api.manifest()
+        };
+        documents.push(api.to_string());
+    }
+    Ok(documents)
 }
 
 fn kafka_port(index: usize) -> anyhow::Result<u16> {
@@ -138,4 +144,27 @@ fn http_api(index: usize, upstream: SocketAddr, case: &Case, flows: &Value) -> H
         _ => {}
     }
     api
+}
+
+#[cfg(test)]
+mod tests {
+    use tidegate_model::SourceDocument;
+
+    use super::*;
+
+    /// `make release` deploys them, and nothing else in CI does.
+    #[test]
+    fn the_api_of_every_case_is_valid() {
+        let address = ([127, 0, 0, 1], 1).into();
+        let key = Issuer::new().unwrap().public_key().unwrap();
+        let cases = Cases::read(address, &key).unwrap();
+        for text in manifests(&cases, address, address).unwrap() {
+            let documents = tidegate_check::parse_source("case.json", text.as_bytes()).unwrap();
+            let [SourceDocument::Api(api)] = &documents[..] else {
+                panic!("not an API: {text}");
+            };
+            let violations = tidegate_check::check(&api.canonical, &[]).violations;
+            assert!(violations.is_empty(), "{violations:?} in {text}");
+        }
+    }
 }
