@@ -45,14 +45,12 @@ pub fn merged(mut request: ApplyRequest) -> ApplyRequest {
 
 /// Parses the plan of a request, from whichever field has it. Also returns the warnings about its spelling.
 pub fn plan(request: &PutPlanRequest) -> Result<(Value, Vec<Notice>), AdminError> {
-    let content = match (&request.document[..], request.document_text.as_bytes()) {
-        (content, []) | ([], content) => content,
-        _ => {
-            return Err(AdminError::field(
-                "document_text",
-                "nothing if document is set",
-            ));
-        }
+    let ((content, []) | ([], content)) = (&request.document[..], request.document_text.as_bytes())
+    else {
+        return Err(AdminError::field(
+            "document_text",
+            "nothing if document is set",
+        ));
     };
     let plan = parse_value("plan", content)?;
     let notices = ambiguous_numbers(content, SourceOptions::DEFINITION);

@@ -593,7 +593,7 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
         ),
         (json!({"request": [filter("whitelist")]}), ""),
         (when("{#request.headers['x'] == 'a'}"), "list-comparison"),
-        (block("{#api.properties['a']}"), "not-enforced"),
+        (block("{#api.properties['a']}"), "optional-blacklist"),
         (block("{#api.properties['a'] ?: ''}"), ""),
         (when("{#request.pathInfo == '/mcp'}"), ""),
         (
