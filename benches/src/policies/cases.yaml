@@ -237,7 +237,7 @@ cases:
   - policy: mcp-acl
     detail: with its MCP API
     body: mcp
-    path: /json
+    path: /mcp
     configuration:
       authorizations: [{authorizedFeatures: [{type: TOOLS, methods: [TOOLS_CALL], patternType: EXPRESSION, patternValue: "create_*"}]}]
 

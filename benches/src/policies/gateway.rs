@@ -138,7 +138,7 @@ fn http_api(index: usize, upstream: SocketAddr, case: &Case, flows: &Value) -> H
         }
         (_, Body::Chat) => set_provider(&mut api),
         (_, Body::Mcp) => {
-            let configuration = json!({"target": api.target});
+            let configuration = json!({"target": format!("{}/json", api.target)});
             api.retype("mcp-proxy", &configuration);
         }
         _ => {}
