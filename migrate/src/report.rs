@@ -14,7 +14,7 @@ use crate::{
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Outcome {
-    /// It was not sent, because this is a dry run or the run has ended early.
+    /// The object was not sent, because this is a dry run or a failure aborted the run.
     Planned,
     /// It is new here.
     Created,

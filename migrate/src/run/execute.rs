@@ -25,7 +25,7 @@ use crate::{
 const CALLS_IN_FLIGHT: usize = 8;
 
 impl Migration {
-    /// Runs the migration. Returns what was done, and the failure that has ended the run early, if any.
+    /// Runs the migration. Returns what was done, and the failure that aborted the run, if any.
     pub async fn execute<T: Target>(
         self,
         target: &T,

@@ -149,7 +149,7 @@ fn import<'a>(cx: &'a Context<'_>, item: &'a Item) -> Result<Import<'a>, AdminEr
 fn report(cx: &mut Context<'_>, part: LeftBehind) {
     let remedy = "replace and revoke it in Gravitee";
     match part {
-        LeftBehind::Subscription => cx.needs_work("subscription-stays-closed", "status", "the subscription has ended here, which is final; close it in Gravitee, and subscribe again"),
+        LeftBehind::Subscription => cx.needs_work("subscription-stays-closed", "status", "the subscription is closed or rejected in Tidegate, which is final; close it in Gravitee, and subscribe again"),
         LeftBehind::RevokedKey(id) => cx.needs_work("key-stays-revoked", "keys", format!("key {id} is revoked here, which is final; {remedy}")),
         LeftBehind::TakenKey(id) => cx.needs_work("key-taken", "keys", format!("key {id} is left out, because another subscription has it; {remedy}")),
     }
