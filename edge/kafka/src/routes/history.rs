@@ -20,6 +20,8 @@ const APIS_MAX: usize = 10_000;
 const ID_CHARACTERS_MAX: usize = 255;
 /// A longer file counts as corrupt.
 const FILE_BYTES_MAX: u64 = 32 * 1024 * 1024;
+/// The default of a broker's `transaction.max.timeout.ms`.
+const TRANSACTION_TIMEOUT_MAX: Duration = Duration::from_secs(900);
 
 /// The latest cluster of each API, by the API's ID. Later releases must be able to read its JSON.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
@@ -34,6 +36,17 @@ pub(crate) struct LastCluster {
     /// Whether a transactional producer without a tag is of a former cluster. That never expires: a producer does not
     /// learn that its transaction has timed out there, and can commit at any later time.
     pub(crate) fences_untagged: bool,
+    /// When `id` replaced another one. Unlike `switched_ms`, it ignores new addresses of the same cluster.
+    replaced_ms: Option<u64>,
+}
+
+impl LastCluster {
+    /// Whether a transaction can still be open in the former cluster.
+    pub(crate) fn may_have_split_transactions(&self) -> bool {
+        self.replaced_ms.is_some_and(|it| {
+            Duration::from_millis(now_ms().saturating_sub(it)) < TRANSACTION_TIMEOUT_MAX
+        })
+    }
 }
 
 impl ClusterHistory {
@@ -45,6 +58,7 @@ impl ClusterHistory {
         let mut history: Self = serde_json::from_slice(&bytes)?;
         for last in history.0.values_mut() {
             last.switched_ms = last.switched_ms.map(restart_if_recent);
+            last.replaced_ms = last.replaced_ms.map(restart_if_recent);
         }
         Ok(history)
     }
@@ -93,6 +107,8 @@ impl ClusterHistory {
             ProducerTags::Issued => last.id.is_some(),
             ProducerTags::Required => last.switched_ms.is_some(),
         };
+        // Without a former ID, this is the time of an announced switch.
+        last.replaced_ms = last.switched_ms;
         last.id = id;
         true
     }
@@ -141,6 +157,30 @@ mod tests {
                 expected,
                 "{steps:?}"
             );
+        }
+    }
+
+    #[test]
+    fn only_a_recent_change_of_cluster_splits_transactions() {
+        let now = Some(now_ms());
+        for (steps, expected) in [
+            ([("a", None), ("b", None)], true),
+            ([("a", None), ("a", now)], false),
+            // The edge has started after an announced switch.
+            ([("b", now); 2], true),
+            ([("b", Some(1)); 2], false),
+        ] {
+            let mut history = ClusterHistory::default();
+            for (id, announced_ms) in steps {
+                history.record(
+                    "orders",
+                    Some(id.to_owned()),
+                    announced_ms,
+                    ProducerTags::Off,
+                );
+            }
+            let last = history.get("orders").unwrap();
+            assert_eq!(last.may_have_split_transactions(), expected, "{steps:?}");
         }
     }
 

@@ -23,6 +23,8 @@ pub(crate) struct SwitchState {
     pub(crate) sequences: Sequences,
     /// The correlation ID of the latest `InitProducerId` request, unless it has a transactional ID.
     pub(crate) new_producer: Option<i32>,
+    /// Whether a transactional producer has been initialised on it, so that its transactions begin in this cluster.
+    pub(crate) has_initialised_transactions: bool,
     /// Whether a gap in sequence numbers has been logged.
     pub(crate) has_warned: bool,
 }

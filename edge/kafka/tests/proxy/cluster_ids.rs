@@ -161,6 +161,7 @@ fn fill(body: &mut Struct, id: i64) {
         );
         body.set(&format!("{prefix}ProducerId"), Value::Int(id));
     }
+    body.set("Committed", Value::Bool(true));
     if body.get("Acks").is_some() {
         body.set("Acks", Value::Int(-1));
         set(body, RECORDS, batch(id));
@@ -255,7 +256,7 @@ async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() 
 }
 
 #[tokio::test]
-async fn beside_older_edges_a_switch_leaves_transactional_producer_ids_alone() {
+async fn without_tags_only_a_producer_that_began_after_the_switch_commits() {
     let directory = tempfile::tempdir().unwrap();
     let history = directory.path().join("history");
     let (old, mut new) = (cluster("first").await, cluster("second").await);
@@ -266,6 +267,13 @@ async fn beside_older_edges_a_switch_leaves_transactional_producer_ids_alone() {
     let mut connection = Connection::open(&edge, &mut new).await;
     assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
     assert_eq!(issued_id(&mut connection, END, 3).await, 3);
+
+    // The former cluster has issued the same ID.
+    let mut client = FrameStream::connect(edge.port_of("orders")).await;
+    client
+        .send(&request_frame(END.0, END.1, 1, |body| fill(body, 3)))
+        .await;
+    assert_eq!(errors(&mut client, END).await, [INVALID_PRODUCER_EPOCH]);
 }
 
 #[tokio::test]

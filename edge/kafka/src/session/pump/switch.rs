@@ -93,7 +93,7 @@ impl Pump<'_> {
         let (issuer, body) = Issuer::take(head, frame)?;
         let api = &self.advertised.api;
         let error = match issuer {
-            Issuer::Untagged if !self.fences_untagged() => return None,
+            Issuer::Untagged if !self.fences_untagged(&body) => return None,
             Issuer::Tagged(_) if !api.cluster.is_identified() => match head.key {
                 ApiKey::PRODUCE => ResponseError::NotLeaderOrFollower,
                 _ => ResponseError::NotCoordinator,
@@ -122,11 +122,23 @@ impl Pump<'_> {
         ProducerTag::of(self.advertised.api.cluster.id().as_deref())
     }
 
-    fn fences_untagged(&self) -> bool {
-        let (api, live) = (&self.advertised.api, &self.server.live);
-        api.tags_producers()
-            && api.switched_ms.is_some()
-            && live.check_cluster(api.id.as_str()).fences_untagged
+    /// Where producers of this cluster can lack tags too, only the connection tells them apart: a producer sends
+    /// `InitProducerId` and its commits to the same coordinator.
+    fn fences_untagged(&self, request: &Struct) -> bool {
+        let api = &self.advertised.api;
+        let is_initialised = self
+            .switch
+            .as_ref()
+            .is_some_and(|it| it.borrow().has_initialised_transactions);
+        let is_unknown_commit =
+            !is_initialised && request.get("Committed") == Some(&Value::Bool(true));
+        let expects_tag = api.tags_producers() && api.switched_ms.is_some();
+        if !expects_tag && !is_unknown_commit {
+            return false;
+        }
+        let last = self.server.live.check_cluster(api.id.as_str());
+        (expects_tag && last.fences_untagged)
+            || (is_unknown_commit && last.may_have_split_transactions())
     }
 
     /// Adapts a request that is ready for the broker.
@@ -151,8 +163,9 @@ impl Pump<'_> {
             }),
             ApiKey::INIT_PRODUCER_ID => edit_request(&frame, |body| {
                 let is_transactional = body.text("TransactionalId").is_some();
-                switch.borrow_mut().new_producer =
-                    (!is_transactional).then_some(pending.correlation);
+                let mut switch = switch.borrow_mut();
+                switch.has_initialised_transactions |= is_transactional;
+                switch.new_producer = (!is_transactional).then_some(pending.correlation);
                 false
             }),
             _ => None,
