@@ -100,8 +100,11 @@ fn readers(
         if control.kind == "GROUP" {
             let mut groups = directory.groups(control.id);
             let group = groups.pop().filter(|_| groups.is_empty())?;
-            rule.groups.insert(group.name.to_lowercase());
-            findings.needs.extend(group.key);
+            let added = directory.exclusion_group(&group).filter(|_| rule.excludes);
+            for group in [group].into_iter().chain(added) {
+                rule.groups.insert(group.name.to_lowercase());
+                findings.needs.extend(group.key);
+            }
         } else if control.kind == "ROLE" {
             let role = directory.role(control.id)?;
             rule.roles.insert(role.name.to_uppercase());

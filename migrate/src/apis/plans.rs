@@ -101,7 +101,8 @@ fn exclusions(
             );
             findings.needs_work("unknown-excluded-group", "plans", &message);
         }
-        for group in groups {
+        let added = Vec::from_iter(groups.iter().filter_map(|it| directory.exclusion_group(it)));
+        for group in groups.into_iter().chain(added) {
             findings.needs.extend(group.key);
             names.insert(group.name);
         }

@@ -7,7 +7,10 @@ use super::MISSING_GROUP;
 use crate::{
     names::Existing,
     output::{Output, Severity},
-    source::{Api, Dictionary, Group, Installation, Organization, Plan, Role, SharedGroup, Unread},
+    source::{
+        Api, Dictionary, Group, GroupMember, Installation, LoginProvider, Organization, Plan, Role,
+        SharedGroup, Unread, User,
+    },
     translate::{TranslateOptions, translate},
 };
 
@@ -227,6 +230,34 @@ fn the_rule_of_a_page_is_mapped_or_closes_it() {
     assert_eq!(body(&out).exposure.pages["b"].rule, PageRule::closed());
     assert_eq!(pages[2]["accessControls"], json!([]));
     assert_eq!(work(&out), ["page-closed"]);
+}
+
+#[test]
+fn an_exclusion_group_is_excluded_but_never_admitted() {
+    let mut admitting = page("b", "PRIVATE", "GROUP", "g1");
+    admitting["excludedAccessControls"] = json!(false);
+    let pages = json!([page("a", "PRIVATE", "GROUP", "g1"), admitting]);
+    let mut source = installation(&with("pages", pages), &definition());
+    source.apis[0].plans[0].excluded_group_ids = vec!["g1".to_owned()];
+    source.groups[0].members.push(GroupMember {
+        user_id: "u1".to_owned(),
+        roles: [].into(),
+    });
+    source.users.push(User {
+        id: "u1".to_owned(),
+        source: "corp".to_owned(),
+        ..User::default()
+    });
+    source.identity_providers.push(LoginProvider {
+        id: "corp".to_owned(),
+        replaces_groups: true,
+        replaces_roles: false,
+    });
+    let out = run(&source);
+    let (exposure, both) = (&body(&out).exposure, json!(["rivals", "rivals-excluded"]));
+    assert_eq!(body(&out).draft.0["plans"][0]["excludedGroups"], both);
+    assert_eq!(json!(exposure.pages["a"].rule.groups), both);
+    assert_eq!(json!(exposure.pages["b"].rule.groups), json!(["rivals"]));
 }
 
 #[test]

@@ -60,6 +60,15 @@ impl Directory {
         }
     }
 
+    /// Returns the group that a rule must exclude together with `group`.
+    pub(crate) fn exclusion_group(&self, group: &Mapped) -> Option<Mapped> {
+        let key = ItemKey::exclusion_group(&group.key.as_ref()?.id);
+        Some(Mapped {
+            name: self.groups.exclusion_groups.get(&key)?.clone(),
+            key: Some(key),
+        })
+    }
+
     /// Returns the API role with this ID.
     pub(crate) fn role(&self, id: &str) -> Option<Mapped> {
         self.roles.api_roles.get(id).cloned()

@@ -2,6 +2,9 @@
 //!
 //! In Gravitee each member of a group has a role of their own in the group's APIs and applications. Here the group has the
 //! role. If the members differ, a *role group* is added for each role, and the group itself serves plans and pages.
+//!
+//! A login ends the mapped memberships that `oidc.mappings` lacks, which must not open a plan or page that excludes the
+//! group. Such members therefore also join an *exclusion group*, which no login changes and which grants nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,8 +30,8 @@ pub(super) struct Groups {
     pub of_user: BTreeMap<String, BTreeSet<ItemKey>>,
     /// The IDs of the groups that could not be read.
     pub unread: BTreeSet<String>,
-    /// The IDs of the groups that a plan or page excludes. A login must not end their memberships: that would open it.
-    pub excluded: BTreeSet<String>,
+    /// The names of the exclusion groups.
+    pub exclusion_groups: BTreeMap<ItemKey, String>,
 }
 
 #[derive(Debug)]
@@ -60,10 +63,9 @@ pub(super) fn translate(
         .filter(|unread| unread.kind == ItemKind::Group);
     let mut groups = Groups {
         unread: unread.filter_map(|unread| unread.id.clone()).collect(),
-        excluded: excluded(source),
         ..Groups::default()
     };
-    let mapped_users = mapped_users(source);
+    let (excluded, mapped_users) = (excluded(source), mapped_users(source));
     // First, so that no role group takes the name of a group.
     let added: Vec<_> = source
         .groups
@@ -81,26 +83,14 @@ pub(super) fn translate(
         .flat_map(|application| &application.access.group_ids)
         .collect();
     for (group, mut mapped) in source.groups.iter().zip(added) {
-        // Its roles must still end with a member's claims, so role groups hold them.
-        let outlasts_claims = groups.excluded.contains(&group.id)
-            && group
-                .members
-                .iter()
-                .any(|it| mapped_users.contains(&it.user_id));
-        if outlasts_claims {
-            let message = "a plan or page excludes it, so no login ends its migrated memberships: a user whose claims no longer give this group keeps its pages and sharding tags until you remove them from it";
-            out.differs(
-                &key_of(group),
-                "membership-outlasts-login",
-                "members",
-                message,
-            );
+        if excluded.contains(&group.id) {
+            groups.add_exclusion_group(group, &mapped_users, names, out);
         }
         for (scope, used) in [
             (Scope::Api, &of_apis),
             (Scope::Application, &of_applications),
         ] {
-            let holders = match common_role(group, scope).filter(|_| !outlasts_claims) {
+            let holders = match common_role(group, scope) {
                 Some(role) => vec![RoleHolder {
                     key: key_of(group),
                     scope,
@@ -167,6 +157,38 @@ impl Groups {
             default_api_role: group.default_roles.get(Scope::Api.name()).cloned(),
             holders: Vec::new(),
         }
+    }
+
+    fn add_exclusion_group(
+        &mut self,
+        group: &Group,
+        mapped_users: &BTreeSet<&String>,
+        names: &mut Names,
+        out: &mut Output,
+    ) {
+        let key = ItemKey::exclusion_group(&group.id);
+        let members = group.members.iter().map(|member| &member.user_id);
+        let users = Vec::from_iter(members.filter(|user| mapped_users.contains(user)));
+        if users.is_empty() && !names.was_assigned(&key) {
+            return;
+        }
+        let base = names.get(&key_of(group)).unwrap_or_default().to_owned();
+        let name = names.assign(&key, &format!("{base}-excluded"), out);
+        let body = GroupBody {
+            description: format!("The migrated members of {base}, whose exclusions no login ends."),
+            api_role: None,
+        };
+        out.items.push(self.item(&key, &name, body, users));
+        let message = format!(
+            "the group {name:?} keeps its members excluded from plans and pages whatever their claims are; empty it once `oidc.mappings` gives {base:?}"
+        );
+        out.differs(
+            &key_of(group),
+            "exclusion-outlasts-login",
+            "members",
+            message,
+        );
+        self.exclusion_groups.insert(key, name);
     }
 
     /// Adds the role groups of one scope. A group that no object of the scope uses gets no new ones.

@@ -244,7 +244,7 @@ fn exclude_team(source: &mut Installation) {
 }
 
 #[test]
-fn a_login_ends_mapped_roles_but_no_exclusion() {
+fn a_login_ends_mapped_memberships_but_no_exclusion() {
     let mut source = installation(&[("ada", "OWNER")]);
     source.users[0].environment_roles.push("USER".to_owned());
     source.identity_providers.push(LoginProvider {
@@ -256,12 +256,12 @@ fn a_login_ends_mapped_roles_but_no_exclusion() {
         |out: &Output| Vec::from_iter(item(out, "ada").grants.iter().map(|it| it.is_mapped));
     assert_eq!(flags(&run(&source, None).1), [false, true]);
     source.identity_providers[0].replaces_roles = true;
-    assert!(!has(&run(&source, None).1, "membership-outlasts-login"));
+    assert!(!has(&run(&source, None).1, "exclusion-outlasts-login"));
     exclude_team(&mut source);
-    assert!(has(&run(&source, None).1, "membership-outlasts-login"));
-    // The environment, the group, and its role group.
-    assert_eq!(flags(&run(&source, None).1), [true, false, true]);
-    assert_eq!(api_members(&source), ["team-api-owner OWNER"]);
+    assert!(has(&run(&source, None).1, "exclusion-outlasts-login"));
+    // The environment, the group, and its exclusion group.
+    assert_eq!(flags(&run(&source, None).1), [true, true, false]);
+    assert_eq!(api_members(&source), ["team OWNER"]);
 }
 
 #[test]

@@ -105,7 +105,12 @@ impl ItemKey {
         Self::new(ItemKind::Group, format!("{group_id}/{scope}/{role}"))
     }
 
-    /// Returns the ID of the Gravitee group that a group or role group comes from.
+    /// Returns the key of an exclusion group, which keeps members of a Gravitee group excluded whatever their claims are.
+    pub fn exclusion_group(group_id: &str) -> Self {
+        Self::new(ItemKind::Group, format!("{group_id}/excluded"))
+    }
+
+    /// Returns the ID of the Gravitee group that any kind of group comes from.
     pub fn source_group(&self) -> Option<&str> {
         self.id
             .split('/')
