@@ -150,6 +150,9 @@ pub const MIGRATION: u32 = 7;
 /// Level that introduces the `restrictedTags` of environments.
 pub const RESTRICTED_TAGS: u32 = 7;
 
+/// Level that introduces the expiries of keys that an automation client no longer lists.
+pub const UNLISTED_KEYS: u32 = 7;
+
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {

@@ -10,3 +10,4 @@ mod record;
 mod record_level_6;
 mod sessions;
 mod stored;
+mod unlisted_keys;

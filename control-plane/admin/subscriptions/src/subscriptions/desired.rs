@@ -10,7 +10,7 @@ use tidegate_proto::admin::v1::CreateSubscriptionRequest;
 use tidegate_sealing::SealingKey;
 use tidegate_state::{
     EnvironmentId, KeyRecord, Resource, StateReader, SubscriptionId, SubscriptionRecord,
-    SubscriptionStatus,
+    SubscriptionStatus, level, query,
 };
 use tidegate_telemetry::clock::now_ms;
 
@@ -241,6 +241,12 @@ impl Desired {
                 notices.push(Notice::new(NoticeCode::KeyExpires, path, message));
             }
         }
+        if query::feature_level(state)? < level::UNLISTED_KEYS {
+            // An older leader would forget these expiries, so the keys stay in the subscription.
+            let expiring = Vec::from_iter(std::mem::take(&mut *expiries.unlisted).into_keys());
+            expire_keys(record, &expiring);
+            listed.extend(expiring);
+        }
         remove_declared_keys(record, &listed);
         check_key_count(record.keys.len())?;
         Ok(notices)
@@ -260,15 +266,19 @@ pub fn retire(
             record.set_status(SubscriptionStatus::Closed);
         }
         remove_declared_keys(record, expiring);
-        for key in record
-            .keys
-            .iter_mut()
-            .filter(|key| expiring.contains(&key.hash))
-        {
-            key.expires_ms = key.expires_ms.map(|ms| ms.min(now_ms()));
-        }
+        expire_keys(record, expiring);
         Ok(())
     })
+}
+
+fn expire_keys(record: &mut SubscriptionRecord, expiring: &[String]) {
+    for key in record
+        .keys
+        .iter_mut()
+        .filter(|key| expiring.contains(&key.hash))
+    {
+        key.expires_ms = key.expires_ms.map(|ms| ms.min(now_ms()));
+    }
 }
 
 /// Returns the new expiry of a key. A description can postpone or remove only the one that it has `declared_before`.
