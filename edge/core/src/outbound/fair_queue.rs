@@ -10,7 +10,7 @@ use tidegate_policy::Overloaded;
 pub(super) const QUEUED_MAX: usize = 1024;
 
 /// A full queue still accepts the items of an owner that has less than an equal share. The shares shrink as owners are added,
-/// so the queue never has more than nine times [`QUEUED_MAX`].
+/// so the queue never admits more than nine times [`QUEUED_MAX`].
 pub(super) struct FairQueue<K, T> {
     /// No list is empty.
     items: AHashMap<K, VecDeque<T>>,
@@ -42,6 +42,16 @@ impl<K: Copy + Eq + Hash, T> FairQueue<K, T> {
         self.items.entry(owner).or_default().push_back(item);
         self.len += 1;
         Ok(())
+    }
+
+    /// Puts an item that was admitted earlier before the others of its owner, even if the queue is full.
+    pub(super) fn requeue(&mut self, owner: K, item: T) {
+        let items = self.items.entry(owner).or_default();
+        if items.is_empty() {
+            self.turns.push_back(owner);
+        }
+        items.push_front(item);
+        self.len += 1;
     }
 
     /// Takes the oldest item of the owner whose turn it is.
@@ -85,6 +95,18 @@ mod tests {
         assert_eq!(order[..4], [(0, 0), (1, 0), (0, 1), (1, 1)]);
         assert_eq!(order.len(), QUEUED_MAX + QUEUED_MAX / 2);
         assert!(queue.is_empty() && queue.items.is_empty());
+    }
+
+    #[test]
+    fn a_requeued_item_enters_a_full_queue_and_passes_only_those_of_its_owner() {
+        let mut queue = FairQueue::default();
+        fill(&mut queue, 0);
+        fill(&mut queue, 1);
+        queue.requeue(1, (1, 7));
+        queue.requeue(2, (2, 7));
+        let order = Vec::from_iter(iter::from_fn(|| queue.pop()));
+        assert_eq!(order[..5], [(0, 0), (1, 7), (2, 7), (0, 1), (1, 0)]);
+        assert!(queue.is_empty());
     }
 
     #[test]

@@ -5,7 +5,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use ahash::AHashMap;
-use tidegate_policy::{JobOwner, Overloaded, ScriptId};
+use tidegate_policy::{Admission, JobOwner, Overloaded, ScriptId};
 
 use super::fair_queue::FairQueue;
 
@@ -52,7 +52,11 @@ impl<T> JobQueue<T> {
             api.time = api.time.max(self.clock);
             self.waiting.insert((api.time, owner.api));
         }
-        api.jobs.push(owner.script, job)
+        match owner.admission {
+            Admission::New => api.jobs.push(owner.script, job)?,
+            Admission::Requeued => api.jobs.requeue(owner.script, job),
+        }
+        Ok(())
     }
 
     /// Takes the next job with the ID of its API. Call [`JobQueue::finish`] when it ends.
@@ -100,6 +104,7 @@ mod tests {
                     JobOwner {
                         api: api.into(),
                         script: Some(ScriptId(script)),
+                        admission: Admission::New,
                     },
                     millis,
                 )

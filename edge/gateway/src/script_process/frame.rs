@@ -5,6 +5,9 @@ use std::io::{self, BufRead, Read as _, Write};
 /// Capacity of the buffers of both sides, so that most messages take one system call.
 pub(super) const BUFFER_BYTES: usize = 64 * 1024;
 
+/// Announces that the next message is a partial response, after which the final one follows.
+pub(super) const PARTIAL: &[u8] = &[];
+
 pub(crate) fn write(stream: &mut impl Write, message: &[u8]) -> io::Result<()> {
     stream.write_all(&(message.len() as u64).to_le_bytes())?;
     stream.write_all(message)?;

@@ -42,11 +42,15 @@ pub(crate) struct ChildProcesses {
 }
 
 impl ScriptProcesses for ChildProcesses {
-    fn call(&self, request: &[u8]) -> Result<Vec<u8>, ScriptProcessError> {
+    fn call(
+        &self,
+        request: &[u8],
+        on_partial: &mut dyn FnMut(&[u8]),
+    ) -> Result<Vec<u8>, ScriptProcessError> {
         // A process that was killed while it was idle rejects the request, and is replaced.
         let idle = PROCESS.take().and_then(|idle| idle.send(request).ok());
         let mut process = idle.map_or_else(|| self.start_with(request), Ok)?;
-        match frame::read(&mut process.responses, RESPONSE_BYTES_MAX) {
+        match process.receive(on_partial) {
             Ok(response) => {
                 PROCESS.set(Some(process));
                 Ok(response)
@@ -106,6 +110,16 @@ impl Process {
     fn send(mut self, request: &[u8]) -> io::Result<Self> {
         frame::write(&mut self.requests, request)?;
         Ok(self)
+    }
+
+    fn receive(&mut self, on_partial: &mut dyn FnMut(&[u8])) -> io::Result<Vec<u8>> {
+        let mut read = || frame::read(&mut self.responses, RESPONSE_BYTES_MAX);
+        let message = read()?;
+        if message != frame::PARTIAL {
+            return Ok(message);
+        }
+        on_partial(&read()?);
+        read()
     }
 
     /// Ends the process after `error` instead of a response, and returns why it did not respond.

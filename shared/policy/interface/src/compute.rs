@@ -37,6 +37,19 @@ pub struct JobOwner {
     pub api: Arc<str>,
     /// The script, if the job runs one.
     pub script: Option<ScriptId>,
+    /// Whether the owner has already waited for this work.
+    pub admission: Admission,
+}
+
+/// How a job enters the queue of a thread pool.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Admission {
+    /// It goes last, and is shed at a limit.
+    #[default]
+    New,
+    /// It replaces an admitted job whose work a batch took and did not finish. It goes first among the jobs of its script, and
+    /// no limit sheds it.
+    Requeued,
 }
 
 /// A thread pool. Implementations bound their queue.
@@ -153,7 +166,8 @@ impl Services {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
-        self.offload(&*self.compute, None, work).await
+        self.offload(&*self.compute, None, Admission::New, work)
+            .await
     }
 
     /// Like [`Services::compute`], but on the threads for user scripts of this cost.
@@ -164,25 +178,28 @@ impl Services {
         &self,
         script: ScriptId,
         effort: CostEstimate,
+        admission: Admission,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, OffloadError> {
         let threads = match effort {
             CostEstimate::Small => &self.scripts,
             CostEstimate::Large => &self.slow_scripts,
         };
-        self.offload(&**threads, Some(script), work).await
+        self.offload(&**threads, Some(script), admission, work)
+            .await
     }
 
     fn offload<T: Send + 'static>(
         &self,
         threads: &dyn Compute,
         script: Option<ScriptId>,
+        admission: Admission,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> impl Future<Output = Result<T, OffloadError>> {
         let (sender, value) = oneshot::channel();
-        let submitted = self
-            .shares
-            .acquire(Resource::ComputeJobs, 1)
+        let submitted = (admission == Admission::New)
+            .then(|| self.shares.acquire(Resource::ComputeJobs, 1))
+            .transpose()
             .and_then(|permit| {
                 let job = Box::new(move || {
                     if !sender.is_canceled() {
@@ -192,7 +209,12 @@ impl Services {
                     drop(permit);
                 });
                 let api = Arc::clone(self.shares.api());
-                let queued = threads.run_for(JobOwner { api, script }, job);
+                let owner = JobOwner {
+                    api,
+                    script,
+                    admission,
+                };
+                let queued = threads.run_for(owner, job);
                 queued.map_err(|Overloaded| self.shares.shed(Resource::ComputeJobs))
             });
         async move {

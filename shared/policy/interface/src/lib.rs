@@ -41,7 +41,8 @@ pub use chain::{Chain, CompiledStep, StepTracer};
 pub use check::{BudgetInfo, Check, Placement, StepReport};
 pub use compression::{Coding, Compression};
 pub use compute::{
-    Compute, CostEstimate, Job, JobOwner, LaneTask, OffloadError, Overloaded, ScriptId, SlowLane,
+    Admission, Compute, CostEstimate, Job, JobOwner, LaneTask, OffloadError, Overloaded, ScriptId,
+    SlowLane,
 };
 pub use configuration::{ConfigError, coerce_scalars, read_configuration};
 pub use declaration::{ApiTypes, BodyUse, CallerUse, Declaration, Protection};

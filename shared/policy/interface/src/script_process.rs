@@ -4,11 +4,16 @@ use std::fmt;
 
 /// Passes the runs of scripts to other processes.
 pub trait ScriptProcesses: fmt::Debug + Send + Sync {
-    /// Sends an encoded batch of runs to the process of the calling thread, and blocks until its response.
+    /// Sends an encoded batch of runs to the process of the calling thread, and blocks until its response. If a run takes
+    /// long, `on_partial` gets the response to those before it at once.
     ///
     /// # Errors
     /// Returns [`ScriptProcessError`] if there is no response. The next call starts a new process.
-    fn call(&self, request: &[u8]) -> Result<Vec<u8>, ScriptProcessError>;
+    fn call(
+        &self,
+        request: &[u8],
+        on_partial: &mut dyn FnMut(&[u8]),
+    ) -> Result<Vec<u8>, ScriptProcessError>;
 }
 
 /// Why a script's process did not respond.

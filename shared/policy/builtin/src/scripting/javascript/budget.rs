@@ -10,10 +10,10 @@ use rustix::time::{ClockId, clock_gettime};
 use tidegate_expression::TimeAndRandom;
 
 /// Maximum processor time of a script, so that a busy machine does not fail it. Few threads are available for scripts.
-pub(super) const TIME_MAX: Duration = Duration::from_millis(100);
+const TIME_MAX: Duration = Duration::from_millis(100);
 
 /// A run with more processor time is slow.
-const FAST_RUN_MAX: Duration = Duration::from_millis(10);
+pub(super) const FAST_RUN_MAX: Duration = Duration::from_millis(10);
 
 /// Maximum number of interrupt polls, which occur about every ten thousand steps. This bound does
 /// not depend on the clock.

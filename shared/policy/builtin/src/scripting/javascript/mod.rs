@@ -41,4 +41,4 @@ mod tokens;
 pub(crate) use attribute_writes::AttributeWrites;
 pub use config::JavascriptConfig;
 pub use policy::{FAILURE_KEY, Javascript};
-pub use respond::{batch_time_limit, respond};
+pub use respond::{Responder, batch_time_limit};

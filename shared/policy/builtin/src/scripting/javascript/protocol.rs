@@ -1,6 +1,6 @@
 //! The messages between an edge and the process of a script. Both are the same program, so the format has no version.
 
-use std::{iter, time::Duration};
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tidegate_policy::ScriptId;
@@ -27,23 +27,18 @@ pub(super) struct RunRequest<'a> {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct BatchResponse {
-    pub(super) first: RunResponse,
-    /// The runs after the first, as far as there was time to begin them.
-    pub(super) later: Vec<RunResponse>,
+    /// The runs that there was time to begin, in order, without those of a partial response.
+    pub(super) runs: Vec<RunResponse>,
     pub(super) elapsed_nanos: u64,
 }
 
 impl BatchResponse {
-    pub(super) fn runs(&self) -> impl Iterator<Item = &RunResponse> {
-        iter::once(&self.first).chain(&self.later)
-    }
-
     /// Returns how many such runs take half the time of a batch, so that few are left over; at least one.
     pub(super) fn next_batch_size(&self) -> usize {
-        if self.runs().any(|run| matches!(run.outcome, Ok(None))) {
+        if self.runs.iter().any(|run| matches!(run.outcome, Ok(None))) {
             return 1;
         }
-        let nanos = BATCH_TIME_MAX.as_nanos() / 2 * self.runs().count() as u128;
+        let nanos = BATCH_TIME_MAX.as_nanos() / 2 * self.runs.len() as u128;
         let size = nanos / u128::from(self.elapsed_nanos.max(1));
         usize::try_from(size).map_or(BATCH_RUNS_MAX, |size| size.clamp(1, BATCH_RUNS_MAX))
     }

@@ -2,26 +2,31 @@
 //! process and the worker for each would cost more than the run.
 //!
 //! Every run still has a job of its own in the thread pool, which applies the limits and the order of turns. A run that a
-//! batch does not complete is repeated alone. That is safe, because a run has no effect until its changes are applied.
+//! batch does not complete is requeued alone, and cannot be shed. The process splits a batch in which a run takes long, so only
+//! a crash repeats runs. That is safe, because a run has no effect until its changes are applied.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, VecDeque},
     iter,
+    pin::pin,
     sync::{
         Arc,
         atomic::{AtomicU64, AtomicUsize, Ordering::Relaxed},
     },
 };
 
-use futures::channel::oneshot;
+use futures::{
+    channel::oneshot,
+    future::{Either, select},
+};
 use parking_lot::Mutex;
-use tidegate_policy::{CostEstimate, Services};
+use tidegate_policy::{Admission, CostEstimate, Services};
 
 use super::{
     changes::Changes,
     http_client::Call,
     input::Input,
-    protocol::RunOutcome,
+    protocol::{RunOutcome, RunResponse},
     runner::{EngineKind, RunError, Runner},
     script::Script,
 };
@@ -42,8 +47,16 @@ type RunKey = (Arc<str>, u64);
 #[derive(Debug)]
 struct WaitingRun {
     input: Box<Input>,
-    /// It is dropped if the run must be repeated alone.
-    result: oneshot::Sender<RunResult>,
+    reply: oneshot::Sender<Reply>,
+}
+
+/// What became of a waiting run. One that its batch did not complete gets no reply.
+#[derive(Debug)]
+enum Reply {
+    Completed(RunResult),
+    NeedsNewEngine,
+    /// The script turned out to be slow before a batch took the run.
+    Moved,
 }
 
 /// A script, and those of its runs that a batch may take.
@@ -85,21 +98,33 @@ impl ScriptQueue {
     ) -> RunResult {
         let script = &self.script;
         let effort = || script.effort(&*services.time_and_random);
+        let (mut admission, mut engine) = (Admission::New, EngineKind::Kept);
         if script.is_reusable && effort() == CostEstimate::Small {
             let position = self.next_position.fetch_add(1, Relaxed);
             let key = (Arc::clone(services.shares.api()), position);
-            let (input, (result, received)) = (input(), oneshot::channel());
+            let (input, (reply, received)) = (input(), oneshot::channel());
             self.waiting
                 .lock()
-                .insert(key.clone(), WaitingRun { input, result });
+                .insert(key.clone(), WaitingRun { input, reply });
             let _waiting = RemoveOnDrop(self, key.clone());
             let (queue, runner) = (Arc::clone(self), Runner::new(services));
             let work = move || queue.run_batch(&key, &runner);
-            services
-                .run_script(script.id, CostEstimate::Small, work)
-                .await?;
-            if let Ok(result) = received.await {
-                return result;
+            let job = pin!(services.run_script(script.id, CostEstimate::Small, admission, work));
+            // The job may still be waiting for another run when the reply arrives.
+            let reply = match select(job, received).await {
+                Either::Left((ended, received)) => {
+                    ended?;
+                    received.await
+                }
+                Either::Right((reply, _)) => reply,
+            };
+            match reply {
+                Ok(Reply::Completed(result)) => return result,
+                Ok(Reply::NeedsNewEngine) => {
+                    (admission, engine) = (Admission::Requeued, EngineKind::New);
+                }
+                Ok(Reply::Moved) => {}
+                Err(oneshot::Canceled) => admission = Admission::Requeued,
             }
         }
         loop {
@@ -107,10 +132,17 @@ impl ScriptQueue {
             let (input, effort) = (input(), effort());
             // A script can turn out to be slow while this run waits among those of fast scripts.
             let work = move || {
-                (queue.script.effort(&*runner.clock) <= effort)
-                    .then(|| runner.run(&queue.script, &input).and_then(parse))
+                (queue.script.effort(&*runner.clock) <= effort).then(|| match engine {
+                    EngineKind::Kept => runner.run(&queue.script, &input).and_then(parse),
+                    EngineKind::New => runner
+                        .run_in_new_engine(&queue.script, &input)
+                        .and_then(parse),
+                })
             };
-            if let Some(result) = services.run_script(script.id, effort, work).await? {
+            if let Some(result) = services
+                .run_script(script.id, effort, admission, work)
+                .await?
+            {
                 return result;
             }
         }
@@ -119,37 +151,45 @@ impl ScriptQueue {
     /// Does the run of `key` and some later ones, unless an earlier batch has taken it. It blocks the thread.
     fn run_batch(&self, key: &RunKey, runner: &Runner) {
         let script = &self.script;
-        let is_fast = script.effort(&*runner.clock) == CostEstimate::Small;
-        let Some(first) = self.take(key).filter(|_| is_fast) else {
+        let Some(first) = self.take(key) else {
             return;
         };
-        let mut senders = Vec::new();
+        let mut senders = VecDeque::from([first.reply]);
+        if script.effort(&*runner.clock) != CostEstimate::Small {
+            return send_replies(&mut senders, [Reply::Moved]);
+        }
         let later = iter::from_fn(|| {
             let run = self.take_after(key)?;
-            senders.push(run.result);
+            senders.push_back(run.reply);
             Some(run.input)
         });
         let later = later.take(self.batch_size.load(Relaxed) - 1);
-        let response = runner.run_batch(EngineKind::Kept, script, &first.input, later);
-        // Sending fails only if the request was cancelled.
-        let outcome = match response {
+        let request = Runner::encode(EngineKind::Kept, script, &first.input, later);
+        let is_alone = senders.len() == 1;
+        let to_reply = |run: RunResponse| {
+            let outcome = match run.outcome.transpose() {
+                Some(outcome) => outcome.map_err(RunError::Script),
+                None if is_alone => runner.run_in_new_engine(script, &first.input),
+                None => return Reply::NeedsNewEngine,
+            };
+            Reply::Completed(outcome.and_then(parse))
+        };
+        let on_split = |finished: Vec<RunResponse>| {
+            send_replies(&mut senders, finished.into_iter().map(to_reply));
+            senders.truncate(1);
+        };
+        let response = request.and_then(|request| runner.send(script, &request, on_split));
+        match response {
             Ok(response) => {
                 self.batch_size.store(response.next_batch_size(), Relaxed);
-                for (sender, run) in senders.into_iter().zip(response.later) {
-                    if let Some(outcome) = run.outcome.transpose() {
-                        let _ = sender.send(outcome.map_err(RunError::Script).and_then(parse));
-                    }
-                }
-                match response.first.outcome.transpose() {
-                    Some(outcome) => outcome.map_err(RunError::Script),
-                    None => runner.run_in_new_engine(script, &first.input),
-                }
+                send_replies(&mut senders, response.runs.into_iter().map(to_reply));
             }
-            Err(error) if senders.is_empty() => Err(error),
-            // Any of the runs may have stopped the process, and only that one must fail.
-            Err(_) => return,
-        };
-        let _ = first.result.send(outcome.and_then(parse));
+            Err(error) if senders.len() == 1 => {
+                send_replies(&mut senders, [Reply::Completed(Err(error))]);
+            }
+            // Any of the runs may have crashed the process, and only that one must fail.
+            Err(_) => {}
+        }
     }
 
     fn take(&self, key: &RunKey) -> Option<WaitingRun> {
@@ -162,6 +202,19 @@ impl ScriptQueue {
         let next = waiting.range::<RunKey, _>(key..).next();
         let next = next.filter(|(next, _)| next.0 == key.0)?.0.clone();
         waiting.remove(&next)
+    }
+}
+
+/// Removes one of the first senders for each reply.
+fn send_replies(
+    senders: &mut VecDeque<oneshot::Sender<Reply>>,
+    replies: impl IntoIterator<Item = Reply>,
+) {
+    for reply in replies {
+        if let Some(sender) = senders.pop_front() {
+            // It fails only if the request was cancelled.
+            let _ = sender.send(reply);
+        }
     }
 }
 

@@ -1,18 +1,24 @@
 //! Runs that share a batch have the results that they would have alone.
 
-use std::{collections::VecDeque, fmt, pin::pin, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeSet, VecDeque},
+    fmt,
+    pin::pin,
+    sync::Arc,
+};
 
 use futures::{FutureExt as _, future::join_all};
 use parking_lot::Mutex;
 use serde_json::json;
 use tidegate_expression::TimeAndRandom;
 use tidegate_policy::{
-    Chain, Compute, Job, Overloaded, Phase, ScriptProcessError, ScriptProcesses, Services,
+    Admission, Chain, Compute, Job, JobOwner, Overloaded, Phase, ScriptProcessError,
+    ScriptProcesses, Services,
 };
 
 use super::{
     protocol::{BATCH_RUNS_MAX, BatchResponse},
-    respond::{batch_time_limit, respond},
+    respond::Responder,
     tests::Ticking,
 };
 use crate::testing::{chain, exchange, failure, services};
@@ -29,8 +35,38 @@ struct Host {
     clock: Mutex<Arc<dyn TimeAndRandom>>,
     /// The number of runs in each response.
     batches: Mutex<Vec<usize>>,
-    /// The [`batch_time_limit`] of each request that stopped the process.
-    stopped: Mutex<Vec<Option<Duration>>>,
+    /// Whether the pool sheds new jobs.
+    is_full: Mutex<bool>,
+    splitter: Arc<Splitter>,
+}
+
+/// A clock that splits the batch in progress at one of its readings.
+#[derive(Debug, Default)]
+struct Splitter {
+    responder: Responder,
+    readings_left: Mutex<Option<usize>>,
+    partial: Mutex<Option<Vec<u8>>>,
+    /// Whether the process is killed after the split.
+    is_stuck: Mutex<bool>,
+}
+
+impl TimeAndRandom for Splitter {
+    fn now_ms(&self) -> u64 {
+        0
+    }
+
+    fn nanos(&self) -> u64 {
+        let mut left = self.readings_left.lock();
+        if *left == Some(0) {
+            *self.partial.lock() = self.responder.split().unwrap();
+        }
+        *left = left.and_then(|left| left.checked_sub(1));
+        0
+    }
+
+    fn random(&self) -> u64 {
+        0
+    }
 }
 
 impl fmt::Debug for Host {
@@ -44,17 +80,37 @@ impl Compute for Host {
         self.jobs.lock().push_back(job);
         Ok(())
     }
+
+    fn run_for(&self, owner: JobOwner, job: Job) -> Result<(), Overloaded> {
+        if *self.is_full.lock() && owner.admission == Admission::New {
+            return Err(Overloaded);
+        }
+        self.run(job)
+    }
 }
 
 impl ScriptProcesses for Host {
-    fn call(&self, request: &[u8]) -> Result<Vec<u8>, ScriptProcessError> {
+    fn call(
+        &self,
+        request: &[u8],
+        on_partial: &mut dyn FnMut(&[u8]),
+    ) -> Result<Vec<u8>, ScriptProcessError> {
         if String::from_utf8_lossy(request).contains("crashes") {
-            self.stopped.lock().push(batch_time_limit(request));
             return Err(ScriptProcessError::Stopped("killed".to_owned()));
         }
-        let response = respond(request, &self.clock.lock()).unwrap();
+        let response = self
+            .splitter
+            .responder
+            .respond(request, &self.clock.lock())
+            .unwrap();
+        if let Some(partial) = self.splitter.partial.lock().take() {
+            on_partial(&partial);
+            if *self.splitter.is_stuck.lock() {
+                return Err(ScriptProcessError::Stopped("killed".to_owned()));
+            }
+        }
         let batch: BatchResponse = postcard::from_bytes(&response).unwrap();
-        self.batches.lock().push(batch.runs().count());
+        self.batches.lock().push(batch.runs.len());
         Ok(response)
     }
 }
@@ -73,7 +129,8 @@ impl Fixture {
             jobs: Mutex::default(),
             clock: Mutex::new(Arc::clone(&services.time_and_random)),
             batches: Mutex::default(),
-            stopped: Mutex::default(),
+            is_full: Mutex::default(),
+            splitter: Arc::default(),
         });
         services.scripts = host.clone();
         services.slow_scripts = host.clone();
@@ -86,6 +143,15 @@ impl Fixture {
         };
         fixture.call_together(&["first"]);
         fixture.host.batches.lock().clear();
+        fixture
+    }
+
+    fn splitting_at(reading: usize, is_stuck: bool) -> Self {
+        let fixture = Self::new();
+        let splitter = Arc::clone(&fixture.host.splitter);
+        *splitter.readings_left.lock() = Some(reading);
+        *splitter.is_stuck.lock() = is_stuck;
+        *fixture.host.clock.lock() = splitter;
         fixture
     }
 
@@ -145,11 +211,60 @@ fn a_run_that_fails_or_needs_a_new_engine_affects_no_other_result() {
 }
 
 #[test]
-fn a_run_that_stops_its_process_gets_the_full_time_only_once() {
+fn a_batch_has_the_same_results_wherever_it_is_split() {
+    for reading in 0..20 {
+        let fixture = Fixture::splitting_at(reading, false);
+        assert_eq!(fixture.call_together(&["a", "b", "c"]), ["a", "b", "c"]);
+    }
+}
+
+#[test]
+fn a_stuck_run_fails_alone_and_no_run_is_repeated() {
+    let mut positions = BTreeSet::new();
+    for reading in 0..20 {
+        let (fixture, mut expected) = (Fixture::splitting_at(reading, true), ["a", "b", "c"]);
+        let results = fixture.call_together(&expected);
+        if let Some(position) = results.iter().position(|result| result == "500") {
+            expected[position] = "500";
+            positions.insert(position);
+            // Only the runs that had not begun are sent again.
+            assert_eq!(fixture.host.batches.lock().len(), 2 - position);
+        }
+        assert_eq!(results, expected);
+    }
+    assert_eq!(positions.len(), 3);
+}
+
+#[test]
+fn a_run_that_is_left_over_from_a_batch_is_not_shed() {
+    for (tenant, result) in [("endless", "500"), ("crashes", "500"), ("global", "global")] {
+        let fixture = Fixture::new();
+        *fixture.host.clock.lock() = Arc::new(Ticking::default());
+        let mut calls = pin!(join_all(
+            [tenant, "a"].map(|tenant| fixture.call("shop", tenant))
+        ));
+        assert_eq!(calls.as_mut().now_or_never(), None);
+        *fixture.host.is_full.lock() = true;
+        assert_eq!(fixture.finish(calls), [result, "a"]);
+    }
+}
+
+#[test]
+fn a_run_that_needs_a_new_engine_tries_the_kept_one_only_once() {
     let fixture = Fixture::new();
-    fixture.call_together(&["a", "crashes", "b"]);
-    let limits = [Some(Duration::from_millis(150)), None];
-    assert_eq!(*fixture.host.stopped.lock(), limits);
+    fixture.call_together(&["a", "global"]);
+    assert_eq!(*fixture.host.batches.lock(), [2, 1]);
+}
+
+#[test]
+fn a_finished_run_does_not_wait_for_its_own_job() {
+    let fixture = Fixture::new();
+    let tenants = ["a", "b"];
+    let mut calls = pin!(join_all(tenants.map(|tenant| fixture.call("shop", tenant))));
+    assert_eq!(calls.as_mut().now_or_never(), None);
+    let job = fixture.host.jobs.lock().pop_front().unwrap();
+    job();
+    assert_eq!(calls.now_or_never().unwrap(), tenants);
 }
 
 #[test]

@@ -2,48 +2,76 @@
 
 use std::{sync::Arc, time::Duration};
 
+use parking_lot::Mutex;
 use tidegate_expression::TimeAndRandom;
 
 use super::{
-    budget::{Budget, TIME_MAX},
+    budget::{Budget, FAST_RUN_MAX},
     engine,
     protocol::{BATCH_TIME_MAX, BatchResponse, RunRequest, RunResponse},
     reuse,
 };
 
-/// Does the runs of a request that [`tidegate_policy::ScriptProcesses`] has passed on, and returns the response. Some built-in
-/// functions cannot be interrupted, so it may never return.
-///
-/// # Errors
-/// Fails if `request` is not one of this policy.
-pub fn respond(request: &[u8], clock: &Arc<dyn TimeAndRandom>) -> postcard::Result<Vec<u8>> {
-    let (first, mut rest) = postcard::take_from_bytes::<RunRequest<'_>>(request)?;
-    let (started, budget) = (clock.nanos(), Budget::default());
-    // It costs a system call.
-    if !rest.is_empty() {
-        budget.start(clock);
-    }
-    let (first, mut later) = (run(&first, clock), Vec::new());
-    while !rest.is_empty() && !budget.has_taken(BATCH_TIME_MAX) {
-        let (next, after) = postcard::take_from_bytes::<RunRequest<'_>>(rest)?;
-        later.push(run(&next, clock));
-        rest = after;
-    }
-    postcard::to_stdvec(&BatchResponse {
-        first,
-        later,
-        elapsed_nanos: clock.nanos().saturating_sub(started),
-    })
+/// Responds to one request at a time.
+#[derive(Debug, Default)]
+pub struct Responder {
+    /// The finished runs of the batch in progress, until it ends or is split.
+    finished: Mutex<Option<Vec<RunResponse>>>,
 }
 
-/// Returns the processor time after which to kill the process, if `request` has several runs.
-///
-/// It leaves just enough time for the engine to interrupt a run. All runs are then repeated alone, so with the limit of a single
-/// run, the others would wait twice as long for one that cannot be interrupted.
+impl Responder {
+    /// Does the runs of a request that [`tidegate_policy::ScriptProcesses`] has passed on, and returns the response. Some
+    /// built-in functions cannot be interrupted, so it may never return.
+    ///
+    /// # Errors
+    /// Fails if `request` is not one of this policy.
+    pub fn respond(
+        &self,
+        request: &[u8],
+        clock: &Arc<dyn TimeAndRandom>,
+    ) -> postcard::Result<Vec<u8>> {
+        let (mut next, mut rest) = postcard::take_from_bytes::<RunRequest<'_>>(request)?;
+        let (started, budget) = (clock.nanos(), Budget::default());
+        if !rest.is_empty() {
+            budget.start(clock);
+            *self.finished.lock() = Some(Vec::new());
+        }
+        let runs = loop {
+            let response = run(&next, clock);
+            let is_last = rest.is_empty() || budget.has_taken(BATCH_TIME_MAX);
+            let mut finished = self.finished.lock();
+            let Some(mut runs) = finished.take() else {
+                break vec![response];
+            };
+            runs.push(response);
+            if is_last {
+                break runs;
+            }
+            (next, rest) = postcard::take_from_bytes::<RunRequest<'_>>(rest)?;
+            *finished = Some(runs);
+        };
+        postcard::to_stdvec(&BatchResponse {
+            runs,
+            elapsed_nanos: clock.nanos().saturating_sub(started),
+        })
+    }
+
+    /// Returns a partial response with the finished runs, if a batch is in progress. [`Responder::respond`] then responds only
+    /// to its current run, so that no other waits for that one or fails with it.
+    ///
+    /// # Errors
+    /// Fails if the response cannot be encoded.
+    pub fn split(&self) -> postcard::Result<Option<Vec<u8>>> {
+        let finished = self.finished.lock().take();
+        finished.map(|runs| postcard::to_stdvec(&runs)).transpose()
+    }
+}
+
+/// Returns the processor time after which another thread must call [`Responder::split`], if `request` has several runs.
 #[must_use]
 pub fn batch_time_limit(request: &[u8]) -> Option<Duration> {
     let (_, later) = postcard::take_from_bytes::<RunRequest<'_>>(request).ok()?;
-    (!later.is_empty()).then_some(TIME_MAX * 3 / 2)
+    (!later.is_empty()).then_some(FAST_RUN_MAX)
 }
 
 fn run(request: &RunRequest<'_>, clock: &Arc<dyn TimeAndRandom>) -> RunResponse {

@@ -7,8 +7,8 @@ use tidegate_policy::{OffloadError, ScriptProcessError, ScriptProcesses, Service
 
 use super::{
     input::Input,
-    protocol::{BatchResponse, RunOutcome, RunRequest},
-    respond::respond,
+    protocol::{BatchResponse, RunOutcome, RunRequest, RunResponse},
+    respond::Responder,
     script::Script,
 };
 
@@ -77,20 +77,20 @@ impl Runner {
         script: &Script,
         input: &Input,
     ) -> Result<Option<RunOutcome>, RunError> {
-        Ok(self
-            .run_batch(engine, script, input, iter::empty())?
-            .first
+        let request = Self::encode(engine, script, input, iter::empty())?;
+        let run = self.send(script, &request, |_| {})?.runs.pop();
+        Ok(run
+            .ok_or(postcard::Error::DeserializeUnexpectedEnd)?
             .outcome?)
     }
 
-    /// Sends `first` and as many of `later` as fit in a batch, and takes no others from the iterator.
-    pub(super) fn run_batch(
-        &self,
+    /// Encodes `first` and as many of `later` as fit in a batch, and takes no others from the iterator.
+    pub(super) fn encode(
         engine: EngineKind,
         script: &Script,
         first: &Input,
         mut later: impl Iterator<Item = Box<Input>>,
-    ) -> Result<BatchResponse, RunError> {
+    ) -> Result<Vec<u8>, RunError> {
         let is_kept = engine == EngineKind::Kept;
         let append = |request: Vec<u8>, input: &Input| -> Result<Vec<u8>, RunError> {
             let arguments = input.arguments(script, is_kept)?;
@@ -110,18 +110,42 @@ impl Runner {
         {
             request = append(request, &input)?;
         }
-        let response = match &self.processes {
-            Some(processes) => processes.call(&request).inspect_err(|error| {
-                if matches!(error, ScriptProcessError::Stopped(_)) {
-                    script.mark_slow(&*self.clock);
-                }
-            })?,
-            None => respond(&request, &self.clock)?,
+        Ok(request)
+    }
+
+    /// Sends a batch and blocks until its response. If the process splits it, `on_split` gets the finished runs, and the result
+    /// is that of the next run alone.
+    pub(super) fn send(
+        &self,
+        script: &Script,
+        request: &[u8],
+        mut on_split: impl FnMut(Vec<RunResponse>),
+    ) -> Result<BatchResponse, RunError> {
+        let mark_if_slow = |runs: &[RunResponse]| {
+            if runs.iter().any(|run| run.is_slow) {
+                script.mark_slow(&*self.clock);
+            }
         };
+        let mut decoded: postcard::Result<()> = Ok(());
+        let mut on_partial = |partial: &[u8]| {
+            decoded = postcard::from_bytes::<Vec<RunResponse>>(partial).map(|runs| {
+                mark_if_slow(&runs);
+                on_split(runs);
+            });
+        };
+        let response = match &self.processes {
+            Some(processes) => processes
+                .call(request, &mut on_partial)
+                .inspect_err(|error| {
+                    if matches!(error, ScriptProcessError::Stopped(_)) {
+                        script.mark_slow(&*self.clock);
+                    }
+                })?,
+            None => Responder::default().respond(request, &self.clock)?,
+        };
+        decoded?;
         let response: BatchResponse = postcard::from_bytes(&response)?;
-        if response.runs().any(|run| run.is_slow) {
-            script.mark_slow(&*self.clock);
-        }
+        mark_if_slow(&response.runs);
         Ok(response)
     }
 }

@@ -350,7 +350,11 @@ fn a_slow_script_leaves_the_threads_of_the_others() {
 struct FailingProcesses(ScriptProcessError);
 
 impl ScriptProcesses for FailingProcesses {
-    fn call(&self, _request: &[u8]) -> Result<Vec<u8>, ScriptProcessError> {
+    fn call(
+        &self,
+        _request: &[u8],
+        _on_partial: &mut dyn FnMut(&[u8]),
+    ) -> Result<Vec<u8>, ScriptProcessError> {
         Err(self.0.clone())
     }
 }
