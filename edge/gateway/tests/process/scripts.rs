@@ -43,7 +43,10 @@ async fn edge_with_scripts(apis: usize) -> Outcome<(TempDir, Node, Edge)> {
 async fn until_exited(processes: &[Pid]) -> Outcome {
     let has_exited = |pid: &Pid| {
         let status = fs::read_to_string(format!("/proc/{pid}/status"));
-        status.map_or(true, |status| status.contains("State:\tZ"))
+        // The sockets stay open until the last thread has exited.
+        status.map_or(true, |status| {
+            status.contains("State:\tZ") && status.contains("Threads:\t1\n")
+        })
     };
     eventually("the end of the processes", || async {
         processes.iter().all(has_exited).then_some(())
@@ -59,6 +62,19 @@ async fn scripts_that_cannot_be_interrupted_fail_only_their_own_requests() -> Ou
         assert_eq!(edge.get("/0").await?.0, 200, "after {number}");
     }
     assert_eq!(edge.get("/1").await?.0, 200);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_stuck_run_fails_none_of_those_that_arrive_with_it() -> Outcome {
+    let (_directory, _node, edge) = edge_with_scripts(1).await?;
+    // Batches grow once runs have been short.
+    for _ in 0..4 {
+        assert_eq!(edge.get("/0").await?.0, 200);
+    }
+    let get = async |path: &str| edge.get(path).await.ok().map(|response| response.0);
+    let statuses = tokio::join!(get("/0"), get("/0"), get("/0?hang"), get("/0"));
+    assert_eq!(statuses, (Some(200), Some(200), Some(500), Some(200)));
     Ok(())
 }
 
