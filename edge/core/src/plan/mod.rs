@@ -16,7 +16,7 @@ pub use self::{
     compiled::{CompiledPlan, PushPlan, Security},
     key_location::ApiKeyLocation,
     subscriptions::{
-        ApiSubscriptions, SubscriptionEntry, SubscriptionRejection, SubscriptionsByApi, by_api,
-        pinned_certificates, subscription_info,
+        ApiSubscriptions, Fingerprint, SubscriptionEntry, SubscriptionRejection,
+        SubscriptionsByApi, by_api, pinned_certificate, subscription_info,
     },
 };

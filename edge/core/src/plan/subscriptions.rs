@@ -11,7 +11,7 @@ use tidegate_policy::{SubscriptionInfo, TlsInfo};
 use super::{KeyHash, parse_key_hash};
 
 /// SHA-256 of a certificate.
-type Fingerprint = [u8; 32];
+pub type Fingerprint = [u8; 32];
 
 /// Index of the accepted subscriptions of one API, for the security chain.
 ///
@@ -230,12 +230,10 @@ impl ApiSubscriptions {
     }
 }
 
-/// The fingerprints of the certificates that subscriptions have.
-pub fn pinned_certificates(
-    subscriptions: &[Arc<SubscriptionObject>],
-) -> impl Iterator<Item = Fingerprint> {
-    let all = subscriptions.iter();
-    all.filter_map(|subscription| parse_key_hash(subscription.client_certificate.as_ref()?))
+/// Returns the fingerprint of a subscription's client certificate, if it has a valid one.
+#[must_use]
+pub fn pinned_certificate(subscription: &SubscriptionObject) -> Option<Fingerprint> {
+    parse_key_hash(subscription.client_certificate.as_ref()?)
 }
 
 /// If a client has two subscriptions to one plan, the one that expires later wins.

@@ -119,8 +119,8 @@ impl Activation {
             work.tags.clone_from(&node.tags);
         }
         let decode_errors = work.objects.update(view, quarantine);
-        let scope = work.objects.scope.clone();
-        let mut compiled = Compiled::stage(&self.planes, work.active_tags != node.tags, scope);
+        let tags_changed = work.active_tags != node.tags;
+        let mut compiled = Compiled::stage(&self.planes, tags_changed, &work.objects);
         work.withdrawals.begin();
         let mut fallbacks = Fallbacks::default();
         work.objects.is_from_cache = trigger == Trigger::Start;

@@ -1,14 +1,20 @@
 //! One configuration, compiled for every protocol.
 
-use std::collections::HashSet;
+use std::{collections::HashSet, sync::Arc};
 
 use tidegate_edge_core::{
-    compile::ObjectRejection, data_plane::StagedConfig, node::NodeInfo, plan::pinned_certificates,
+    compile::ObjectRejection,
+    data_plane::StagedConfig,
+    node::NodeInfo,
+    plan::{Fingerprint, pinned_certificate},
 };
 use tidegate_model::{ConfigSnapshot, ObjectKind};
 use tidegate_sync::edge;
 
-use crate::{data_planes::DataPlanes, objects::Scope};
+use crate::{
+    data_planes::DataPlanes,
+    objects::{Objects, Scope},
+};
 
 /// Listeners whose data plane takes single APIs. The others get all of their APIs in every compilation.
 const INCREMENTAL_LISTENERS: [&str; 2] = ["http", "subscription"];
@@ -18,7 +24,7 @@ pub(super) struct Compiled {
     /// One for each data plane.
     staged: Vec<Box<dyn StagedConfig>>,
     /// Fingerprints of the client certificates of all subscriptions; `None` if they are unchanged.
-    pinned: Option<Vec<[u8; 32]>>,
+    pinned: Option<Vec<Fingerprint>>,
     pub(super) scope: Scope,
     /// What the next compilation covers even if it has not changed.
     pub(super) next_scope: Scope,
@@ -28,14 +34,14 @@ pub(super) struct Compiled {
 
 impl Compiled {
     /// Starts from the active configuration of each data plane.
-    pub(super) fn stage(planes: &DataPlanes, tags_changed: bool, scope: Scope) -> Self {
+    pub(super) fn stage(planes: &DataPlanes, tags_changed: bool, objects: &Objects) -> Self {
         Self {
             staged: planes
                 .iter()
                 .map(|plane| plane.stage(tags_changed))
                 .collect(),
-            pinned: None,
-            scope,
+            pinned: objects.changed_certificates(),
+            scope: objects.scope.clone(),
             next_scope: Scope::Apis([].into()),
             included: HashSet::new(),
         }
@@ -47,8 +53,11 @@ impl Compiled {
         snapshot: &ConfigSnapshot,
         node: &NodeInfo,
     ) -> Vec<ObjectRejection> {
-        self.pinned = (self.scope == Scope::All)
-            .then(|| pinned_certificates(&snapshot.subscriptions).collect());
+        if self.scope == Scope::All {
+            // After a rebuild of the objects, it is not known which certificates have changed.
+            let all = snapshot.subscriptions.iter().map(Arc::as_ref);
+            self.pinned = Some(all.filter_map(pinned_certificate).collect());
+        }
         for api in &snapshot.apis {
             // A secret is kept current only while each compilation binds it.
             if snapshot.shared.secrets.contains_key(api.id.as_str())

@@ -415,7 +415,8 @@ impl Activation {
         }
         apis.extend(prepared.apis.into_iter().map(|api| (api.id.clone(), api)));
         drop(apis);
-        work.objects.scope = prepared.compiled.activate(&self.planes);
+        let next_scope = prepared.compiled.activate(&self.planes);
+        work.objects.mark_active(next_scope);
         state.rollouts.follow(prepared.rollouts);
         state.discovery.track(|| self.planes.watched());
         state.set_active(prepared.info);

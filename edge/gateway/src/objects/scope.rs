@@ -5,7 +5,8 @@ use std::{
     sync::Arc,
 };
 
-use tidegate_model::SubscriptionObject;
+use tidegate_edge_core::plan::{Fingerprint, pinned_certificate};
+use tidegate_model::{SubscriptionId, SubscriptionObject};
 
 use super::decoded::Object;
 
@@ -24,14 +25,10 @@ impl Scope {
         match object {
             Object::Api(api) => self.add(api.object.id.as_str()),
             Object::Properties(properties) => self.add(properties.api.as_str()),
-            // The listeners have one set of client certificates for all APIs.
-            Object::Subscription(it) if it.client_certificate.is_none() => {
-                self.add(it.api.as_str())
+            Object::Subscription(subscription) => self.add(subscription.api.as_str()),
+            Object::SharedPolicyGroup(_) | Object::Dictionary(_) | Object::Organization(_) => {
+                *self = Self::All;
             }
-            Object::Subscription(_)
-            | Object::SharedPolicyGroup(_)
-            | Object::Dictionary(_)
-            | Object::Organization(_) => *self = Self::All,
         }
     }
 
@@ -47,11 +44,20 @@ impl Scope {
 pub(super) struct SubscriptionIndex {
     by_api: HashMap<String, Vec<Arc<SubscriptionObject>>>,
     pub(super) count: usize,
+    /// The listeners have one set of client certificates for all APIs.
+    certificates: HashMap<SubscriptionId, Fingerprint>,
+    /// Whether `certificates` may differ from those of the active configuration.
+    pub(super) has_changed_certificates: bool,
 }
 
 impl SubscriptionIndex {
     pub(super) fn of(&self, api: &str) -> &[Arc<SubscriptionObject>] {
         self.by_api.get(api).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn changed_certificates(&self) -> Option<Vec<Fingerprint>> {
+        self.has_changed_certificates
+            .then(|| self.certificates.values().copied().collect())
     }
 
     /// Adds an object if it is a subscription.
@@ -60,6 +66,10 @@ impl SubscriptionIndex {
             let list = self.by_api.entry(new.api.to_string()).or_default();
             list.insert(list.partition_point(|it| it.id < new.id), Arc::clone(new));
             self.count += 1;
+            if let Some(fingerprint) = pinned_certificate(new) {
+                self.certificates.insert(new.id.clone(), fingerprint);
+                self.has_changed_certificates = true;
+            }
         }
     }
 
@@ -70,6 +80,7 @@ impl SubscriptionIndex {
         {
             list.remove(position);
             self.count -= 1;
+            self.has_changed_certificates |= self.certificates.remove(&old.id).is_some();
             if list.is_empty() {
                 self.by_api.remove(old.api.as_str());
             }

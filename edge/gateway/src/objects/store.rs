@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, mem, sync::Arc};
 
+use tidegate_edge_core::plan::Fingerprint;
 use tidegate_model::{
     ApiId, ApiObject, ConfigSnapshot, ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE,
     SubscriptionObject,
@@ -194,6 +195,17 @@ impl Objects {
 
     pub(crate) fn subscription_count(&self) -> usize {
         self.subscriptions.count
+    }
+
+    /// Returns the client certificates of all subscriptions, if one has changed since the last activation.
+    pub(crate) fn changed_certificates(&self) -> Option<Vec<Fingerprint>> {
+        self.subscriptions.changed_certificates()
+    }
+
+    /// Records that these objects are active, and what the next compilation covers even if nothing changes.
+    pub(crate) fn mark_active(&mut self, next_scope: Scope) {
+        self.scope = next_scope;
+        self.subscriptions.has_changed_certificates = false;
     }
 
     fn insert(&mut self, key: Key, decoded: Decoded) {
@@ -447,6 +459,25 @@ mod tests {
             Scope::Apis(["b", "c"].map(String::from).into())
         );
         assert_eq!(objects.api_infos().len(), 1);
+    }
+
+    #[test]
+    fn certificate_affects_one_api_and_is_pinned_while_a_subscription_has_it() {
+        let (mut objects, kind) = (Objects::default(), ObjectKind::Subscription);
+        for id in ["a", "b"] {
+            let object = json!({"id": id, "api": id, "plan": "plan", "application": "app",
+                                "client_certificate": "07".repeat(32)});
+            let decoded = Decoded::from_bytes(kind, object.to_string().as_bytes()).unwrap();
+            objects.insert((kind, id.into()), decoded);
+        }
+        assert_eq!(objects.changed_certificates(), Some(vec![[7; 32]; 2]));
+        for (id, left) in [("a", 1), ("b", 0)] {
+            objects.mark_active(Scope::Apis([].into()));
+            assert_eq!(objects.changed_certificates(), None);
+            objects.remove(&(kind, id.into()));
+            assert_eq!(objects.scope, Scope::Apis([id.to_owned()].into()));
+            assert_eq!(objects.changed_certificates(), Some(vec![[7; 32]; left]));
+        }
     }
 
     #[test]
