@@ -47,8 +47,12 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         let results = compare(&programs, installation, workload)?;
         return page::print(TITLE, &section(&[results])?);
     }
-    let mut results = Vec::new();
+    let mut results: Vec<Results> = Vec::new();
     for workload in Workload::value_variants() {
+        // A workload takes many minutes, so the failure of one must not lose the results of another.
+        if !results.is_empty() {
+            page::print(TITLE, &section(&results)?)?;
+        }
         results.push(compare(&programs, installation, *workload)?);
     }
     page::publish(TITLE, &section(&results)?)
