@@ -219,7 +219,10 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         // If the rest of the frame already fits, reserving more would needlessly move the buffered
         // bytes.
         if self.buffer.capacity() - self.buffer.len() < needed {
-            self.buffer.reserve(needed.max(self.read_size));
+            // Buffered bytes count towards the read size, so that the allocation is reused. Growing it would also copy
+            // the frames that have been taken.
+            let room = self.read_size.saturating_sub(self.buffer.len());
+            self.buffer.reserve(needed.max(room));
         }
         let read = pin!(self.reader.read_buf(&mut self.buffer)).poll(context);
         if read.is_pending() && self.buffer.is_empty() {
@@ -429,6 +432,20 @@ mod tests {
         assert!(frames.try_next().unwrap().unwrap() == long);
         assert!(frames.buffer.capacity() <= REUSED_BUFFER_MAX);
         assert_eq!(frames.next().await.unwrap().unwrap(), &b"next"[..]);
+    }
+
+    #[tokio::test]
+    async fn pipelined_frames_reuse_the_buffer() {
+        let batch = vec![7; 65_000];
+        let bytes = framed(&[&batch[..]; 10]);
+        let mut frames = FrameReader::new(&bytes[..], batch.len());
+        frames.read_size = READ_SIZE_MAX;
+        let mut addresses = Vec::new();
+        while let Some(frame) = frames.next().await.unwrap() {
+            assert!(frame == batch);
+            addresses.push(frame.as_ptr().addr());
+        }
+        assert_eq!(addresses, addresses[..2].repeat(5));
     }
 
     #[tokio::test]
