@@ -131,7 +131,10 @@ fn kafka_apis(broker: SocketAddr) -> [NativeApi<'static>; 2] {
             ),
             (
                 "kafka-topic-mapping",
-                json!({"mappings": [{"client": "clicks", "broker": "partner.clicks"}]}),
+                json!({"mappings": [
+                    {"client": "clicks", "broker": "partner.clicks"},
+                    {"client": "views-*", "broker": "partner.views-*"},
+                ]}),
             ),
         ],
         publish: vec![("kafka-quota", quota.clone())],

@@ -5,7 +5,6 @@
 
 use std::{
     collections::HashMap,
-    io::{Read as _, Write as _},
     net::{SocketAddr, TcpListener, TcpStream},
     sync::{Arc, Mutex, PoisonError},
     thread,
@@ -13,6 +12,7 @@ use std::{
 };
 
 use anyhow::{Context as _, bail};
+use aws_lc_rs::digest::{SHA256, digest};
 use bytes::Bytes;
 use tidegate_kafka_codec::{
     ApiKey, Frame, RequestHead, Text,
@@ -35,12 +35,14 @@ use tidegate_kafka_codec::{
 };
 use tidegate_testkit::kafka::own_address;
 
+use super::frames;
+
 /// The requests that are advertised, with their lowest and highest versions.
 const VERSIONS: [(ApiKey, i16, i16); 9] = [
-    (ApiKey::PRODUCE, 3, 9),
+    (ApiKey::PRODUCE, 3, 13),
     (ApiKey::FETCH, 4, 12),
     (ApiKey::LIST_OFFSETS, 1, 7),
-    (ApiKey::METADATA, 0, 9),
+    (ApiKey::METADATA, 0, 12),
     (ApiKey::API_VERSIONS, 0, 4),
     (ApiKey::INIT_PRODUCER_ID, 0, 4),
     (ApiKey::DESCRIBE_CONFIGS, 1, 4),
@@ -56,7 +58,8 @@ const LAST_OFFSET_DELTA: std::ops::Range<usize> = 23..27;
 
 struct Broker {
     address: SocketAddr,
-    batches: Mutex<HashMap<TopicName, Bytes>>,
+    /// The last batch of each topic, by its ID.
+    batches: Mutex<HashMap<Vec<u8>, Bytes>>,
 }
 
 /// Starts a broker that runs until the program exits, and returns its address.
@@ -81,16 +84,8 @@ impl Broker {
     fn serve(&self, mut stream: TcpStream) -> anyhow::Result<()> {
         stream.set_nodelay(true)?;
         loop {
-            let mut length = [0; 4];
-            stream.read_exact(&mut length)?;
-            let mut request = Vec::new();
-            (&mut stream)
-                .take(u32::from_be_bytes(length).into())
-                .read_to_end(&mut request)?;
-            let response = self.respond(&request.into())?.content();
-            stream.write_all(
-                &[&u32::try_from(response.len())?.to_be_bytes()[..], &response].concat(),
-            )?;
+            let response = self.respond(&frames::read(&mut stream)?)?;
+            frames::write(&mut stream, &response)?;
         }
     }
 
@@ -125,7 +120,12 @@ impl Broker {
             .with_replica_nodes(vec![NODE])
             .with_isr_nodes(vec![NODE]);
         let topics = request.topics.into_iter().flatten().map(|topic| {
+            let id = topic
+                .name
+                .as_ref()
+                .and_then(|name| topic_id(name).try_into().ok());
             MetadataResponseTopic::default()
+                .with_topic_id(id.unwrap_or(topic.topic_id))
                 .with_name(topic.name)
                 .with_partitions(vec![partition.clone()])
         });
@@ -139,12 +139,17 @@ impl Broker {
     fn produce(&self, request: ProduceRequest) -> ProduceResponse {
         let mut batches = self.batches.lock().unwrap_or_else(PoisonError::into_inner);
         let topics = request.topic_data.into_iter().map(|topic| {
+            let id = match topic.topic_id.is_nil() {
+                true => topic_id(&topic.name),
+                false => topic.topic_id.into(),
+            };
             let produced = topic
                 .partition_data
                 .into_iter()
                 .filter_map(|data| data.records);
-            batches.extend(produced.map(|batch| (topic.name.clone(), batch)));
+            batches.extend(produced.map(|batch| (id.clone(), batch)));
             TopicProduceResponse::default()
+                .with_topic_id(topic.topic_id)
                 .with_name(topic.name)
                 .with_partition_responses(vec![PartitionProduceResponse::default()])
         });
@@ -158,7 +163,7 @@ impl Broker {
                 .batches
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
-                .get(&topic.topic)
+                .get(&topic_id(&topic.topic))
                 .cloned();
             let mut offset = topic
                 .partitions
@@ -191,6 +196,10 @@ impl Broker {
         }
         Ok(FetchResponse::default().with_responses(topics))
     }
+}
+
+fn topic_id(name: &TopicName) -> Vec<u8> {
+    digest(&SHA256, name.as_bytes()).as_ref()[..16].to_vec()
 }
 
 fn handle<T: Request>(

@@ -2,7 +2,9 @@
 
 mod apis;
 pub(crate) mod broker;
+mod frames;
 mod gateway;
+mod producer;
 mod requests;
 pub(crate) mod soak;
 mod streams;

@@ -19,10 +19,13 @@ use tidegate_testkit::{
 use super::{
     apis::{GOVERNED_PORT, OPEN_PORT},
     gateway::{Gateway, KAFKA_KEY},
+    producer,
 };
 
 /// Records that each Kafka client produces or consumes, at a scale of 1.
 const RECORDS: u32 = 3_000;
+/// Rounds of [`producer::send`], at a scale of 1.
+const PRODUCER_ROUNDS: u32 = 60;
 /// Messages that the subscriber reads, at a scale of 1.
 const MESSAGES: usize = 1_000;
 
@@ -61,6 +64,8 @@ pub(super) fn send(gateway: &Gateway, scale: u32) -> anyhow::Result<()> {
             consumed.len()
         );
     }
+    let governed = (gateway.kafka_host, GOVERNED_PORT).into();
+    producer::send(governed, KAFKA_KEY, PRODUCER_ROUNDS * scale)?;
     let edge = gateway.system.edge(0)?;
     EventStream::open(edge, "/events", &[])?.messages(MESSAGES * scale as usize)?;
     for _ in 0..scale {
