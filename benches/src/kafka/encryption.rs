@@ -46,6 +46,7 @@ pub(crate) fn run(programs: &Path) -> anyhow::Result<()> {
         ..Target::new("Kroxylicious", proxy.bootstrap())
     };
     measure(&edge, &direct)?;
+    peer.warm_up()?;
     for _ in 0..WARM_UP_RUNS {
         measure(&peer, &direct)?;
     }

@@ -15,6 +15,8 @@ use crate::process;
 
 /// Messages that are timed one by one.
 const TIMED: &str = "3000";
+/// Produce requests after which the JIT compiler of a Java proxy is idle.
+pub(super) const WARM_UP_REQUESTS: usize = 100_000;
 /// Topics are deleted soon after they were read, so that the page cache has room for the next ones.
 pub(super) const RETENTION: &str =
     "log.retention.ms=120000\nlog.retention.check.interval.ms=20000\n";
@@ -91,8 +93,25 @@ impl Target {
         ])
     }
 
+    /// Sends [`WARM_UP_REQUESTS`] of one record each. A run of full batches has so few requests that a JVM would still be
+    /// compiling, at the cost of its measured CPU time, many runs later.
+    pub(super) fn warm_up(&self) -> anyhow::Result<()> {
+        self.produce_batches(&new_topic(), 1024, WARM_UP_REQUESTS, 0)
+            .map(drop)
+    }
+
     /// Writes `count` messages of `size` bytes.
     pub(super) fn produce(&self, topic: &str, size: usize, count: usize) -> anyhow::Result<Rate> {
+        self.produce_batches(topic, size, count, 64 * 1024)
+    }
+
+    fn produce_batches(
+        &self,
+        topic: &str,
+        size: usize,
+        count: usize,
+        batch_bytes: usize,
+    ) -> anyhow::Result<Rate> {
         let started = self.cpu_us()?;
         let text = self.tool(
             "ProducerPerformance",
@@ -107,7 +126,7 @@ impl Target {
                 "-1",
                 "--command-property",
                 "linger.ms=5",
-                "batch.size=65536",
+                &format!("batch.size={batch_bytes}"),
             ],
         )?;
         // The tool also succeeds if records are rejected.

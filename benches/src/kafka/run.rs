@@ -67,6 +67,7 @@ pub(crate) fn run(programs: &Path) -> anyhow::Result<()> {
             runs: Vec::new(),
         })
         .collect();
+    peer.warm_up()?;
     // Warm-up run for the JVM's JIT compiler; not counted.
     for target in &targets {
         target.measure(&MESSAGES)?;

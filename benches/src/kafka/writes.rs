@@ -6,7 +6,7 @@ use tidegate_testkit::{Kroxylicious, kafka::Listener};
 
 use super::{
     edge::Edge,
-    load::{Target, new_topic},
+    load::{Target, WARM_UP_REQUESTS, new_topic},
     relay::Relay,
 };
 use crate::{
@@ -55,6 +55,7 @@ pub(crate) fn run(programs: &Path) -> anyhow::Result<()> {
     for _ in 1..WARM_UP_RUNS {
         Writes(&peer).measure()?;
     }
+    peer.warm_up()?;
     let series = interleave(
         &[
             &Writes(&edge.with_policies),
@@ -68,7 +69,8 @@ pub(crate) fn run(programs: &Path) -> anyhow::Result<()> {
         "`make bench SUBJECT=kafka-writes` on {}.\n\n\
          Kafka's performance tool writes {RECORDS} records of {RECORD_BYTES} bytes to one partition, in batches of 64 KiB. Only \
          Tidegate has SASL on both sides, topic mapping, an ACL and a quota. The relay copies bytes on one thread. Figures are \
-         medians of {ROUNDS} rounds, after {WARM_UP_RUNS} runs that warm up Kroxylicious. Meeting either goal is enough.\n\n\
+         medians of {ROUNDS} rounds, after {WARM_UP_RUNS} runs and {WARM_UP_REQUESTS} small requests that warm up Kroxylicious. \
+         Meeting either goal is enough.\n\n\
          | Peer | CPU µs per record, Tidegate | peer | ratio (range) | goal |\n| --- | --- | --- | --- | --- |\n",
         page::run_info()?
     );
