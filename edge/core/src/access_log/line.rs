@@ -14,8 +14,9 @@ use crate::outcome::Outcome;
 const LINE_BYTES: usize = 1024;
 
 /// Returns the line without its line break, or `None` if the timestamp is after the year 9999.
-pub(super) fn format(record: &AccessRecord) -> Option<Vec<u8>> {
-    let mut line = Line::begin(record.timestamp)?;
+/// It overwrites `buffer`.
+pub(super) fn format(record: &AccessRecord, buffer: Vec<u8>) -> Option<Vec<u8>> {
+    let mut line = Line::begin(record.timestamp, buffer)?;
     line.text("request-id", Some(&record.request_id));
     line.text("transaction-id", Some(&record.transaction_id));
     let trace_id = record.trace_id.map(|id| id.to_string());
@@ -73,11 +74,12 @@ struct Line {
 
 impl Line {
     /// Opens the object with its timestamp.
-    fn begin(millis: u64) -> Option<Self> {
+    fn begin(millis: u64, mut bytes: Vec<u8>) -> Option<Self> {
         // Whole seconds avoid 128-bit division.
         let time = timestamp::utc(millis - millis % 1000)?;
         let wide = |part: i8| u64::from(part.unsigned_abs());
-        let mut bytes = Vec::with_capacity(LINE_BYTES);
+        bytes.clear();
+        bytes.reserve(LINE_BYTES);
         bytes.extend_from_slice(br#"{"timestamp":""#);
         push_padded::<4>(&mut bytes, time.year().unsigned_abs().into(), b'-');
         push_padded::<2>(&mut bytes, wide(time.month()), b'-');
@@ -229,7 +231,7 @@ mod tests {
             millis: f64,
         ) {
             for record in [full_record(timestamp, &text, millis), AccessRecord::default()] {
-                let line = String::from_utf8(format(&record).unwrap()).unwrap();
+                let line = String::from_utf8(format(&record, b"old".to_vec()).unwrap()).unwrap();
                 prop_assert_eq!(line, serde_json::to_string(&record).unwrap());
             }
         }
@@ -237,6 +239,6 @@ mod tests {
 
     #[test]
     fn timestamp_out_of_range_is_rejected() {
-        assert!(format(&full_record(TIMESTAMP_MAX + 1, "", 0.0)).is_none());
+        assert!(format(&full_record(TIMESTAMP_MAX + 1, "", 0.0), Vec::new()).is_none());
     }
 }

@@ -1,6 +1,7 @@
 //! Starts the thread that writes the log, and passes records to it.
 
 use std::{
+    cell::Cell,
     fmt, io,
     path::PathBuf,
     sync::Arc,
@@ -20,6 +21,14 @@ use super::{
 
 /// Poll interval while waiting for the writer to exit.
 const JOIN_POLL: Duration = Duration::from_millis(10);
+
+/// A line buffer that grew beyond this is not used again.
+const SPARE_BYTES_MAX: usize = 4 * 1024;
+
+thread_local! {
+    /// The buffer of the thread's previous line, which is still in the CPU cache.
+    static SPARE: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+}
 
 /// Where records go.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,13 +120,17 @@ impl AccessLog {
     /// # Errors
     /// The API's share of the queue is full; the record is lost and should be counted.
     pub fn record(&self, record: &AccessRecord) -> Result<(), Dropped> {
-        let line = line::format(record).ok_or(Dropped)?;
+        let line = line::format(record, SPARE.take()).ok_or(Dropped)?;
         let info = LineInfo {
             owner: Owner::of(record.api_id.as_deref().unwrap_or_default()),
             timestamp: record.timestamp,
             span: record.trace_id.zip(record.span_id),
         };
-        self.sender.0.push(&line, info)
+        let queued = self.sender.0.push(&line, info);
+        if line.capacity() <= SPARE_BYTES_MAX {
+            SPARE.set(line);
+        }
+        queued
     }
 }
 

@@ -1,6 +1,7 @@
 //! Builds the access-log record of an exchange, and sends it to its destinations.
 
 use std::{
+    borrow::Cow,
     rc::Rc,
     sync::Arc,
     time::{Duration, Instant},
@@ -24,35 +25,46 @@ pub(super) const UNKNOWN: &str = "1";
 
 /// The fields of the original request that a record needs.
 pub(super) struct RequestSummary {
-    pub(super) method: String,
-    pub(super) host: String,
-    pub(super) uri: String,
+    pub(super) method: Method,
+    /// Both in one allocation.
+    host_and_path: String,
+    host_length: usize,
     pub(super) version: &'static str,
     pub(super) length: Option<u64>,
 }
 
 impl RequestSummary {
     pub(super) fn of(request: &RequestParts) -> Self {
-        let text = |name| request.headers.find_text(name);
+        let host = request.headers.find_text(&HOST).unwrap_or_default();
+        let length = request.headers.find_text(&CONTENT_LENGTH);
         Self {
-            method: request.method.as_str().to_owned(),
-            host: text(&HOST).unwrap_or_default().to_owned(),
-            uri: request.uri.path().to_owned(),
+            method: request.method.clone(),
+            host_and_path: [host, request.uri.path()].concat(),
+            host_length: host.len(),
             version: version(request.version),
-            length: text(&CONTENT_LENGTH).and_then(|length| length.parse().ok()),
+            length: length.and_then(|length| length.parse().ok()),
         }
     }
 
     /// Builds it from an exchange, whose request policies may have changed.
     pub(super) fn from_exchange(exchange: &Exchange) -> Self {
         let request = &exchange.request;
+        let host = request.host();
         Self {
-            method: request.method.as_str().to_owned(),
-            host: request.host().to_owned(),
-            uri: request.path.raw().to_owned(),
+            method: request.method.clone(),
+            host_and_path: [host, request.path.raw()].concat(),
+            host_length: host.len(),
             version: version(request.version),
             length: None,
         }
+    }
+
+    pub(super) fn host(&self) -> &str {
+        &self.host_and_path[..self.host_length]
+    }
+
+    pub(super) fn path(&self) -> &str {
+        &self.host_and_path[self.host_length..]
     }
 
     /// Builds the record of a request that matches no API.
@@ -69,9 +81,9 @@ impl RequestSummary {
             timestamp: arrival.timestamp_ms,
             request_id: lossy(ids.request.as_bytes()),
             transaction_id: lossy(ids.transaction.as_bytes()),
-            http_method: self.method,
-            host: self.host,
-            uri: self.uri,
+            http_method: self.method.as_str().to_owned(),
+            host: self.host().to_owned(),
+            uri: self.path().to_owned(),
             http_version: self.version,
             scheme: if connection.tls.is_some() {
                 "https"
@@ -226,10 +238,14 @@ pub(super) fn millis(duration: Duration) -> f64 {
 }
 
 pub(super) fn lossy(bytes: &[u8]) -> String {
+    lossy_text(bytes).into_owned()
+}
+
+pub(super) fn lossy_text(bytes: &[u8]) -> Cow<'_, str> {
     // The strict check reads whole words, and the lossy one single bytes.
     match str::from_utf8(bytes) {
-        Ok(text) => text.to_owned(),
-        Err(_) => String::from_utf8_lossy(bytes).into_owned(),
+        Ok(text) => Cow::Borrowed(text),
+        Err(_) => String::from_utf8_lossy(bytes),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The client identifier. Source: Gravitee APIM 4.6.
 
-use std::{net::IpAddr, sync::Arc};
+use std::{borrow::Cow, net::IpAddr, sync::Arc};
 
 use aws_lc_rs::digest;
 use http::{HeaderName, HeaderValue};
@@ -55,13 +55,13 @@ impl AnonymousClients {
             .1
     }
 
-    /// Returns an address as text. Copying that of a cached client is much cheaper than formatting it.
-    pub(super) fn address_text(&self, address: IpAddr) -> String {
+    /// Returns an address as text. That of a cached client needs no formatting.
+    pub(super) fn address_text(&self, address: IpAddr) -> Cow<'_, str> {
         match &self.slots[self.index(address)] {
             Some((cached, client)) if *cached == address => {
-                client.subscription.id.as_str().to_owned()
+                Cow::Borrowed(client.subscription.id.as_str())
             }
-            _ => address.to_string(),
+            _ => Cow::Owned(address.to_string()),
         }
     }
 

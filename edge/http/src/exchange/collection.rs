@@ -111,16 +111,13 @@ impl CountedRequest {
         }
     }
 
-    /// Logs it, if it is sampled.
+    /// Logs it. Call this only if it is sampled.
     pub(super) fn log(
         &self,
         recorder: &Recorder,
         mut access: Box<AccessRecord>,
         tunnel_request_bytes: u64,
     ) {
-        if !self.is_sampled {
-            return;
-        }
         // A short record has no plan and no application, and the access log has a placeholder for an unknown API.
         let of = self.counted.dimensions();
         let id = |id: &str| (!id.is_empty()).then(|| id.into());

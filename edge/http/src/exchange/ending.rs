@@ -18,6 +18,7 @@ use super::{
     access_record::{PendingRecord, ShortRecord, is_bodyless},
     collection::CountedRequest,
     outcome::Class,
+    spare_record,
 };
 use crate::metrics::ApiCounters;
 
@@ -226,8 +227,11 @@ impl Drop for OpenExchange {
             }
             Some(OpenRecord::Short(_)) | None => return,
         };
-        if let Some((recorder, counted)) = &self.counted {
-            counted.log(recorder, record, self.tunnel_request_bytes);
+        match &self.counted {
+            Some((recorder, counted)) if counted.is_sampled => {
+                counted.log(recorder, record, self.tunnel_request_bytes);
+            }
+            _ => spare_record::recycle(record),
         }
     }
 }

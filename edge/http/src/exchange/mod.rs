@@ -30,6 +30,7 @@ mod protocol;
 mod settings;
 mod signed_id;
 mod spans;
+mod spare_record;
 mod timeout;
 mod transaction_ids;
 mod usage_account;

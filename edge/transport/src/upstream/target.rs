@@ -256,16 +256,20 @@ impl UpstreamTarget {
     /// Returns the [origin](Self::origin) followed by `path`.
     #[must_use]
     pub fn url(&self, path: &str) -> String {
+        let mut url = String::new();
+        self.push_url(path, &mut url);
+        url
+    }
+
+    /// Appends the [URL](Self::url) of `path` to `text`.
+    pub fn push_url(&self, path: &str, text: &mut String) {
         let scheme = match self.options().tls {
             Some(_) => "https://",
             None => "http://",
         };
-        [
-            scheme,
-            &String::from_utf8_lossy(self.authority().as_bytes()),
-            path,
-        ]
-        .concat()
+        let authority = String::from_utf8_lossy(self.authority().as_bytes());
+        text.reserve(scheme.len() + authority.len() + path.len());
+        text.extend([scheme, &*authority, path]);
     }
 
     pub(crate) fn tls(&self) -> Option<&TargetTls> {

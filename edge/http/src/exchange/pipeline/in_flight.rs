@@ -223,7 +223,7 @@ impl<'a> InFlight<'a> {
             let head = self.head.take();
             let head =
                 head.unwrap_or_else(|| RequestSummary::from_exchange(&self.pipeline.exchange));
-            let mut record = self.pipeline.record(head, status, self.arrival);
+            let mut record = self.pipeline.record(&head, status, self.arrival);
             record.error_key = class
                 .error_key
                 .map(str::to_owned)

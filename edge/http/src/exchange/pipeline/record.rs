@@ -1,18 +1,19 @@
 //! Builds the access-log record of a request.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
-use http::StatusCode;
+use http::{HeaderValue, StatusCode};
 use tidegate_edge_core::access_log::AccessRecord;
 use tidegate_policy::Exchange;
 use tidegate_tracer::SpanContext;
 
 use super::state::RequestPipeline;
 use crate::exchange::{
-    access_record::{RequestSummary, UNKNOWN, lossy, millis},
+    access_record::{RequestSummary, UNKNOWN, lossy_text, millis},
     call::EndpointCall,
     gateway::Arrival,
     spans::RequestSpans,
+    spare_record::{self, copied, emptied, shared},
 };
 
 impl RequestPipeline<'_> {
@@ -29,61 +30,67 @@ impl RequestPipeline<'_> {
         reporting.map_or(&[][..], |reporting| &reporting.tolerated_errors)
     }
 
-    fn client_address(&self) -> String {
-        let clients = self.transfer.gateway.clients.borrow();
-        clients.address_text(self.exchange.request.remote_address)
+    fn error_details(&self) -> Option<String> {
+        let message = match self.transfer.error.as_deref() {
+            Some(error) => {
+                let message = error.message.as_deref().map(str::to_owned);
+                error.cause.clone().or(message)?
+            }
+            None if self.tolerated_errors().is_empty() => return None,
+            None => self.tolerated_errors().join("; "),
+        };
+        Some(self.exchange.api.masked(message))
     }
 
     /// Builds the record of a completed request.
     pub(super) fn record(
         &self,
-        head: RequestSummary,
+        head: &RequestSummary,
         status: StatusCode,
         arrival: Arrival,
     ) -> Box<AccessRecord> {
         let exchange = &self.exchange;
-        let shared = |text: &str| Some(Arc::from(text));
+        let (plan, subscription) = (exchange.plan.as_ref(), exchange.subscription.as_ref());
+        let application = subscription.map_or(UNKNOWN, |it| it.application.as_str());
+        let identifier = self.transfer.client_identifier.as_ref();
+        let clients = self.transfer.gateway.clients.borrow();
+        let address = clients.address_text(exchange.request.remote_address);
         let elapsed = arrival.instant.elapsed();
         let called = self.transfer.called.as_ref();
         let endpoint_time = called.map(|called| called.duration);
         let error = self.transfer.error.as_deref();
         let span = self.transfer.spans.as_deref().map(RequestSpans::context);
-        Box::new(AccessRecord {
+        let mut record = spare_record::take();
+        let old = &mut *record;
+        *old = AccessRecord {
             timestamp: arrival.timestamp_ms,
-            request_id: lossy(self.ids.request.as_bytes()),
-            transaction_id: lossy(self.ids.transaction.as_bytes()),
+            request_id: header_text(&mut old.request_id, &self.ids.request),
+            transaction_id: header_text(&mut old.transaction_id, &self.ids.transaction),
             trace_id: span.map(SpanContext::trace_id),
             span_id: span.map(SpanContext::span_id),
-            api_id: shared(&exchange.api.id),
-            api_name: shared(&exchange.api.name),
+            api_id: Some(shared(old.api_id.take(), &exchange.api.id)),
+            api_name: Some(shared(old.api_name.take(), &exchange.api.name)),
             api_type: Some(self.protocol.api_type()),
-            plan_id: exchange.plan.as_ref().and_then(|plan| shared(&plan.id)),
-            application_id: exchange.subscription.as_ref().map_or_else(
-                || shared(UNKNOWN),
-                |subscription| shared(&subscription.application),
-            ),
-            subscription_id: exchange
-                .subscription
-                .as_ref()
-                .and_then(|subscription| shared(&subscription.id)),
-            client_identifier: self
-                .transfer
-                .client_identifier
-                .as_ref()
-                .map(|identifier| lossy(identifier.as_bytes())),
+            plan_id: plan.map(|plan| shared(old.plan_id.take(), &plan.id)),
+            application_id: Some(shared(old.application_id.take(), application)),
+            subscription_id: subscription.map(|it| shared(old.subscription_id.take(), &it.id)),
+            client_identifier: identifier
+                .map(|it| header_text(old.client_identifier.get_or_insert_default(), it)),
             security_type: self.plan.map(|plan| plan.security.kind()),
             security_token: attribute(exchange, "oauth.client_id"),
             user: attribute(exchange, "user"),
-            http_method: head.method,
-            host: head.host,
-            uri: head.uri,
+            http_method: copied(&mut old.http_method, head.method.as_str()),
+            host: copied(&mut old.host, head.host()),
+            uri: copied(&mut old.uri, head.path()),
             mapped_path: attribute(exchange, "mapped-path"),
             http_version: head.version,
             scheme: exchange.request.scheme,
             status: status.as_u16(),
-            remote_address: Some(self.client_address()),
+            remote_address: Some(copied(old.remote_address.get_or_insert_default(), &address)),
             local_address: Some(exchange.request.local_address.ip()),
-            endpoint: called.map(|called| exchange.api.masked(endpoint_url(called))),
+            endpoint: called
+                .map(|called| endpoint_url(old.endpoint.get_or_insert_default(), called))
+                .map(|url| exchange.api.masked(url)),
             endpoint_response_time_ms: endpoint_time.map(millis),
             gateway_response_time_ms: millis(elapsed),
             gateway_latency_ms: millis(elapsed.saturating_sub(endpoint_time.unwrap_or_default())),
@@ -91,26 +98,29 @@ impl RequestPipeline<'_> {
             error_key: error
                 .and_then(|error| error.key.as_deref())
                 .map(str::to_owned),
-            error_message: match error {
-                Some(error) => {
-                    let message = error.message.as_deref().map(str::to_owned);
-                    error.cause.clone().or(message)
-                }
-                None if self.tolerated_errors().is_empty() => None,
-                None => Some(self.tolerated_errors().join("; ")),
-            }
-            .map(|message| exchange.api.masked(message)),
-            gateway: Arc::from(exchange.node.id.as_str()),
-            ..AccessRecord::default()
-        })
+            error_message: self.error_details(),
+            gateway: shared(Some(Arc::clone(&old.gateway)), &exchange.node.id),
+            // A default record would write to the reference count of the empty `Arc<str>`, which all workers share.
+            response_content_length: None,
+            outcome: None,
+            failed_conditions: Vec::new(),
+            custom_metrics: BTreeMap::new(),
+            llm: None,
+            log: None,
+            message: None,
+        };
+        record
     }
 }
 
-fn endpoint_url(called: &EndpointCall<'_>) -> String {
-    called
-        .destination
-        .target()
-        .url(called.path.as_deref().unwrap_or(""))
+fn header_text(old: &mut String, value: &HeaderValue) -> String {
+    copied(old, &lossy_text(value.as_bytes()))
+}
+
+fn endpoint_url(old: &mut String, called: &EndpointCall<'_>) -> String {
+    let (mut url, path) = (emptied(old), called.path.as_deref().unwrap_or(""));
+    called.destination.target().push_url(path, &mut url);
+    url
 }
 
 fn attribute(exchange: &Exchange, name: &str) -> Option<Arc<str>> {
