@@ -122,7 +122,9 @@ impl ApiKeyLocation {
         if let Some(header) = &self.header {
             request.headers.discard(header);
         }
-        if let Some(parameter) = &self.parameter {
+        if let Some(parameter) = &self.parameter
+            && !request.query.parameters().is_empty()
+        {
             request.query.remove(parameter);
         }
     }

@@ -52,6 +52,7 @@ impl RequestPipeline<'_> {
         Ok(chosen)
     }
 
+    #[inline]
     fn trace_skipped(&mut self, flows: &Flows, selected: &Selection) {
         if let Some(spans) = &mut self.transfer.spans {
             spans.skipped_flows(flows, selected, &self.exchange);
@@ -114,7 +115,8 @@ impl RequestPipeline<'_> {
         entered: &Selection,
     ) -> Result<(), Interruption> {
         for position in entered.iter() {
-            if flows.has_response_steps(position) {
+            let has_steps = flows.has_response_steps(position);
+            if has_steps {
                 self.transfer.set_endpoint_attribute(&mut self.exchange);
             }
             if flows.needs(position).response_content {
@@ -127,7 +129,10 @@ impl RequestPipeline<'_> {
                     .buffer_response(&mut self.exchange, bytes_max)
                     .await?;
             }
-            self.run_flow(flows, position, Phase::Response).await?;
+            // A span takes its route from a flow even if that has no steps.
+            if has_steps || self.transfer.spans.is_some() {
+                self.run_flow(flows, position, Phase::Response).await?;
+            }
         }
         if self.exchange.request.content.is_ambiguous() && self.transfer.error.is_none() {
             return Err(ambiguous_content().into());
