@@ -41,13 +41,12 @@ impl TransactionIds {
     /// Returns the request ID and the transaction ID as expressions see them.
     #[inline]
     pub(super) fn to_texts(&self) -> (Text, Text) {
-        // A generated ID is ASCII, and this check is faster than that of `to_str`.
-        let request = Text::from(str::from_utf8(self.request.as_bytes()).unwrap_or_default());
+        let text = |id: &HeaderValue| id.to_str().map_or(Text::constant(""), Text::from);
+        let request = text(&self.request);
         if self.transaction == self.request {
             (request.clone(), request)
         } else {
-            let transaction = self.transaction.to_str();
-            (request, transaction.map_or(Text::constant(""), Text::from))
+            (request, text(&self.transaction))
         }
     }
 
