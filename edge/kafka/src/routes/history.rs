@@ -86,7 +86,8 @@ impl ClusterHistory {
     ) -> bool {
         let id = id.map(|it| String::from_iter(it.chars().take(ID_CHARACTERS_MAX)));
         let last = self.0.entry(api.to_owned()).or_default();
-        let stops_fencing = tags == ProducerTags::Off && std::mem::take(&mut last.fences_untagged);
+        let stops_fencing = matches!(tags, ProducerTags::Off | ProducerTags::AfterSwitch)
+            && std::mem::take(&mut last.fences_untagged);
         let is_later = switched_ms > last.switched_ms;
         last.switched_ms = last.switched_ms.max(switched_ms);
         if id.is_none() || id == last.id {
@@ -103,7 +104,7 @@ impl ClusterHistory {
             last.switched_ms = Some(now_ms()).max(last.switched_ms.map(|it| it.saturating_add(1)));
         }
         last.fences_untagged = match tags {
-            ProducerTags::Off => false,
+            ProducerTags::Off | ProducerTags::AfterSwitch => false,
             ProducerTags::Issued => last.id.is_some(),
             ProducerTags::Required => last.switched_ms.is_some(),
         };

@@ -151,7 +151,11 @@ impl KafkaApi {
     }
 
     pub(crate) fn tags_producers(&self) -> bool {
-        self.producer_tags != ProducerTags::Off
+        match self.producer_tags {
+            ProducerTags::Off => false,
+            ProducerTags::AfterSwitch => self.switched_ms.is_some(),
+            ProducerTags::Issued | ProducerTags::Required => true,
+        }
     }
 
     /// Returns true if clients admitted by `other` under `plan` would authenticate with the same

@@ -66,6 +66,10 @@ fn deploy_with_tags(edge: &Edge, api: Json, announces_switch: bool) {
     let mut times =
         SwitchTimes::default().after(std::iter::empty(), |_| announces_switch, now_ms());
     times.producer_tags = ProducerTags::Issued;
+    deploy_with_times(edge, api, times);
+}
+
+fn deploy_with_times(edge: &Edge, api: Json, times: SwitchTimes) {
     let shared = SharedObjects {
         switch_times: [("orders".to_owned(), times)].into(),
         ..SharedObjects::default()
@@ -253,6 +257,27 @@ async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() 
     deploy_with_tags(&edge, api(&[&other]), true);
     until_saved(&history, "second").await;
     assert_fenced(&edge, 3).await;
+}
+
+#[tokio::test]
+async fn after_an_unannounced_switch_a_producer_cannot_write_as_its_successor() {
+    let directory = tempfile::tempdir().unwrap();
+    let history = directory.path().join("history");
+    let (mut old, mut new) = (cluster("first").await, cluster("second").await);
+    let mut times = SwitchTimes::default();
+    times.producer_tags = ProducerTags::AfterSwitch;
+    let edge = start(api(&[&old]), Some(&history));
+    deploy_with_times(&edge, api(&[&old]), times.clone());
+    until_saved(&history, "first").await;
+    let mut connection = Connection::open(&edge, &mut old).await;
+    assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
+
+    deploy_with_times(&edge, api(&[&new]), times);
+    until_saved(&history, "second").await;
+    let mut connection = Connection::open(&edge, &mut new).await;
+    let successor = issued_id(&mut connection, INIT, -1).await;
+    assert_fenced(&edge, 3).await;
+    assert_eq!(issued_id(&mut connection, END, successor).await, successor);
 }
 
 #[tokio::test]

@@ -1,7 +1,7 @@
 //! When the tenants of a Kafka API last got another cluster, for the edges that were not running then.
 //!
 //! This is an object of its own in a view, because a dictionary, a wave and an aborted rollout all switch clusters without
-//! a new object of the API. Only an API that has switched or tags producers has one, and older edges ignore its kind.
+//! a new object of the API. Older edges ignore its kind.
 
 use std::collections::BTreeMap;
 
@@ -26,6 +26,9 @@ pub enum ProducerTags {
     /// Producers get their cluster's own IDs.
     #[default]
     Off,
+    /// Producers get tags from an edge that has seen another cluster ID. It fences the others only for a while, because an
+    /// edge that starts later issues none.
+    AfterSwitch,
     /// Producers get tags. An edge fences those without one once it sees another cluster ID.
     Issued,
     /// As `Issued`, after a switch that kept no server. An edge that knows no former cluster ID fences them too.

@@ -139,7 +139,7 @@ fn new_times(
     } else if new.has_switch() || after.any(|it| it.has_alternatives()) {
         ProducerTags::Issued
     } else {
-        ProducerTags::Off
+        ProducerTags::AfterSwitch
     };
     Ok((new != old).then_some(new))
 }

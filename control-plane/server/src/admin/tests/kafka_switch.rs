@@ -540,11 +540,11 @@ fn no_rollback_leaves_an_older_edge_on_another_cluster() {
 
 #[test]
 fn producers_get_tags_only_where_no_older_edge_serves_them() {
-    use ProducerTags::{Issued, Off, Required};
+    use ProducerTags::{AfterSwitch, Issued, Off, Required};
 
     // Each pair has the tags, and whether a switch is announced.
     for (old, new, alone, beside_older) in [
-        ("a", "a+b", (Off, false), (Off, false)),
+        ("a", "a+b", (AfterSwitch, false), (Off, false)),
         ("a+b", "a", (Issued, true), (Off, false)),
         ("a", "b", (Required, true), (Off, true)),
         ("a", "a b", (Issued, false), (Off, false)),

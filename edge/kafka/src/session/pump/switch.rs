@@ -9,6 +9,7 @@ use tidegate_kafka_codec::{
     response_body, typed::ResponseError,
 };
 use tidegate_kafka_rewrite::{PendingRequest, RequestAction};
+use tidegate_model::ProducerTags;
 
 use super::run::Pump;
 use crate::{
@@ -137,8 +138,8 @@ impl Pump<'_> {
             return false;
         }
         let last = self.server.live.check_cluster(api.id.as_str());
-        (expects_tag && last.fences_untagged)
-            || (is_unknown_commit && last.may_have_split_transactions())
+        let is_suspect = is_unknown_commit || api.producer_tags == ProducerTags::AfterSwitch;
+        (expects_tag && last.fences_untagged) || (is_suspect && last.may_have_split_transactions())
     }
 
     /// Adapts a request that is ready for the broker.
