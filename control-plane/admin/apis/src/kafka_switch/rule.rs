@@ -26,7 +26,7 @@ const DISCONNECTED: &str = "disconnected edges keep the old Kafka cluster until 
 const OLDER: &str = "edges before 0.3.0 keep the old Kafka cluster if the API has several endpoints, tenants or another \
                      new setting, and otherwise let running clients skip or lose records. Upgrade or stop them first";
 const UNRECORDED: &str = "before `tidegate cluster raise-level`, an edge that starts or restarts does not learn of the \
-                          switch. Restart all clients after it, or they can skip or lose records";
+                          switch. Stop transactional producers before it and restart all clients after it, or they can skip or lose records";
 
 /// Reports each change of a cluster, and keeps rollouts from splitting a tenant. It must follow `ChangeImpact`.
 pub struct KafkaSwitches(pub Option<Arc<EdgeDirectory>>);
