@@ -32,8 +32,9 @@ const DEPLOYMENTS_PER_SECOND: u32 = 10;
 /// With fewer, the results would understate the effect of deployments.
 const DEPLOYMENTS_PER_SECOND_MIN: f64 = 9.0;
 const SECONDS: u32 = 4;
-/// The loads to try, as shares of the edge's capacity. On two cores, the clients may leave the node too little time.
-const LOADS_PERCENT: [u32; 4] = [50, 35, 25, 15];
+/// The loads to try, as shares of the edge's capacity. At half of it, the clients and the upstream fill their own core, so
+/// that they measure their own queue and leave the node no time.
+const LOADS_PERCENT: [u32; 2] = [25, 15];
 
 /// Requests at a fixed rate, with or without deployments.
 struct Run<'a> {
