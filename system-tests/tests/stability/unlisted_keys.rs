@@ -16,6 +16,11 @@ fn a_renewed_key_expires_when_it_is_unlisted_below_level_7() -> anyhow::Result<(
         .context("a subscription")?;
     let mut unlisted = listed.clone();
     unlisted["apiKeys"] = json!([]);
+    // The key from the renewal takes the last place.
+    let mut full = listed.clone();
+    full["apiKeys"] = (1..tidegate_model::limits::SUBSCRIPTION_KEYS)
+        .map(|number| json!({"key": format!("{number:036}")}))
+        .collect();
     for_each_release(
         |level| level == 6,
         |folder| {
@@ -44,7 +49,7 @@ fn a_renewed_key_expires_when_it_is_unlisted_below_level_7() -> anyhow::Result<(
                     .contains("keeps the expiry")
             );
             assert_eq!(expiry()?, expired);
-            Ok(())
+            put(&full).map(drop)
         },
     )
 }

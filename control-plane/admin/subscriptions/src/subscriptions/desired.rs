@@ -241,13 +241,16 @@ impl Desired {
                 notices.push(Notice::new(NoticeCode::KeyExpires, path, message));
             }
         }
+        let mut removed = remove_declared_keys(record, &listed);
         if query::feature_level(state)? < level::UNLISTED_KEYS {
             // An older leader would forget these expiries, so the keys stay in the subscription.
             let expiring = Vec::from_iter(std::mem::take(&mut *expiries.unlisted).into_keys());
+            removed.retain(|key| expiring.contains(&key.hash));
+            // As in a renewal, the oldest expired keys give way to valid ones.
+            let excess = (removed.len() + record.keys.len()).saturating_sub(keys::KEYS_MAX);
+            record.keys.splice(..0, removed.into_iter().skip(excess));
             expire_keys(record, &expiring);
-            listed.extend(expiring);
         }
-        remove_declared_keys(record, &listed);
         check_key_count(record.keys.len())?;
         Ok(notices)
     }
@@ -297,12 +300,13 @@ fn check_key_count(count: usize) -> Result<(), AdminError> {
     }
 }
 
-fn remove_declared_keys(record: &mut SubscriptionRecord, kept_hashes: &[String]) {
-    record.keys.retain(|key| {
-        key.revoked_ms.is_some()
-            || kept_hashes.contains(&key.hash)
-            || key.id != declared_id(&record.id, key)
-    });
+/// Returns the removed keys.
+fn remove_declared_keys(record: &mut SubscriptionRecord, kept_hashes: &[String]) -> Vec<KeyRecord> {
+    Vec::from_iter(record.keys.extract_if(.., |key| {
+        key.revoked_ms.is_none()
+            && !kept_hashes.contains(&key.hash)
+            && key.id == declared_id(&record.id, key)
+    }))
 }
 
 /// Returns the ID that marks a key as declared.
