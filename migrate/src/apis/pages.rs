@@ -100,7 +100,10 @@ fn readers(
         if control.kind == "GROUP" {
             let mut groups = directory.groups(control.id);
             let group = groups.pop().filter(|_| groups.is_empty())?;
-            let added = directory.exclusion_group(&group).filter(|_| rule.excludes);
+            let added = directory
+                .subgroups(&group)
+                .into_iter()
+                .filter(|_| rule.excludes);
             for group in [group].into_iter().chain(added) {
                 rule.groups.insert(group.name.to_lowercase());
                 findings.needs.extend(group.key);

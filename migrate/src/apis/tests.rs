@@ -251,7 +251,7 @@ fn an_exclusion_group_is_excluded_but_never_admitted() {
     source.identity_providers.push(LoginProvider {
         id: "corp".to_owned(),
         replaces_groups: true,
-        replaces_roles: false,
+        ..LoginProvider::default()
     });
     let out = run(&source);
     let (exposure, both) = (&body(&out).exposure, json!(["rivals", "rivals-excluded"]));

@@ -60,13 +60,13 @@ impl Directory {
         }
     }
 
-    /// Returns the group that a rule must exclude together with `group`.
-    pub(crate) fn exclusion_group(&self, group: &Mapped) -> Option<Mapped> {
-        let key = ItemKey::exclusion_group(&group.key.as_ref()?.id);
-        Some(Mapped {
-            name: self.groups.exclusion_groups.get(&key)?.clone(),
-            key: Some(key),
-        })
+    /// Returns the groups that a rule must exclude together with `group`.
+    pub(crate) fn subgroups(&self, group: &Mapped) -> Vec<Mapped> {
+        let found = group
+            .key
+            .as_ref()
+            .and_then(|key| self.groups.subgroups.get(&key.id));
+        found.cloned().unwrap_or_default()
     }
 
     /// Returns the API role with this ID.

@@ -30,8 +30,9 @@ pub(super) struct Groups {
     pub of_user: BTreeMap<String, BTreeSet<ItemKey>>,
     /// The IDs of the groups that could not be read.
     pub unread: BTreeSet<String>,
-    /// The names of the exclusion groups.
-    pub exclusion_groups: BTreeMap<ItemKey, String>,
+    pub exclusion_groups: BTreeSet<ItemKey>,
+    /// The role groups and the exclusion group of each group, by its ID.
+    pub subgroups: BTreeMap<String, Vec<Mapped>>,
 }
 
 #[derive(Debug)]
@@ -85,6 +86,7 @@ pub(super) fn translate(
     for (group, mut mapped) in source.groups.iter().zip(added) {
         if excluded.contains(&group.id) {
             groups.add_exclusion_group(group, &mapped_users, names, out);
+            report_mappings(source, group, out);
         }
         for (scope, used) in [
             (Scope::Api, &of_apis),
@@ -188,7 +190,13 @@ impl Groups {
             "members",
             message,
         );
-        self.exclusion_groups.insert(key, name);
+        self.add_subgroup(group, &key, name);
+        self.exclusion_groups.insert(key);
+    }
+
+    fn add_subgroup(&mut self, group: &Group, key: &ItemKey, name: String) {
+        let (subgroups, key) = (self.subgroups.entry(group.id.clone()), Some(key.clone()));
+        subgroups.or_default().push(Mapped { key, name });
     }
 
     /// Adds the role groups of one scope. A group that no object of the scope uses gets no new ones.
@@ -233,6 +241,7 @@ impl Groups {
                 "the group {name:?} gives its members the role {role}; add and remove such members in both groups"
             );
             out.differs(&key_of(group), "group-split", "members", message);
+            self.add_subgroup(group, &key, name);
             holders.push(RoleHolder {
                 key,
                 scope,
@@ -262,6 +271,24 @@ impl Groups {
             needs: Vec::new(),
             grants: Vec::new(),
             body: Body::Group(body),
+        }
+    }
+}
+
+/// Reports the providers that add people to an excluded group. The mappings here are settings, which no client can read.
+fn report_mappings(source: &Installation, group: &Group, out: &mut Output) {
+    for provider in &source.identity_providers {
+        if provider.mapped_groups.contains(&group.id) {
+            let message = format!(
+                "the login provider {:?} adds people to this group, which a plan or page excludes; map the group in `oidc.mappings` before you allow logins, or new people are not excluded",
+                provider.id
+            );
+            out.differs(
+                &key_of(group),
+                "exclusion-needs-mapping",
+                "members",
+                message,
+            );
         }
     }
 }

@@ -251,6 +251,7 @@ fn a_login_ends_mapped_memberships_but_no_exclusion() {
         id: source.users[0].source.clone(),
         replaces_groups: true,
         replaces_roles: false,
+        mapped_groups: vec!["g".to_owned()],
     });
     let flags =
         |out: &Output| Vec::from_iter(item(out, "ada").grants.iter().map(|it| it.is_mapped));
@@ -262,6 +263,18 @@ fn a_login_ends_mapped_memberships_but_no_exclusion() {
     // The environment, the group, and its exclusion group.
     assert_eq!(flags(&run(&source, None).1), [true, true, false]);
     assert_eq!(api_members(&source), ["team OWNER"]);
+    source.groups[0].members.clear();
+    assert!(has(&run(&source, None).1, "exclusion-needs-mapping"));
+}
+
+#[test]
+fn role_groups_are_excluded_with_their_group() {
+    let (directory, _) = run(&installation(&[("ada", "OWNER"), ("bob", "USER")]), None);
+    let added = directory.subgroups(&directory.groups("g")[0]);
+    assert_eq!(
+        Vec::from_iter(added.iter().map(|it| &it.name)),
+        ["team-api-owner", "team-api-user"]
+    );
 }
 
 #[test]

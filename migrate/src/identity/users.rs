@@ -53,7 +53,7 @@ pub(super) fn translate(
         grants.extend(needs.iter().map(|group| Grant {
             with: Party::Item(group.clone()),
             roles: Vec::new(),
-            is_mapped: provider.replaces_groups && !groups.exclusion_groups.contains_key(group),
+            is_mapped: provider.replaces_groups && !groups.exclusion_groups.contains(group),
         }));
         grants.extend(
             unread

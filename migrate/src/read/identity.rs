@@ -45,8 +45,12 @@ responses! {
     #[serde(rename_all = "camelCase")]
     struct ProviderResponse {
         sync_mappings: bool,
-        group_mappings: Vec<Value>,
+        group_mappings: Vec<GroupMapping>,
         role_mappings: Vec<Value>,
+    }
+
+    struct GroupMapping {
+        groups: Vec<String>,
     }
     #[serde(rename_all = "camelCase")]
     struct Settings {
@@ -116,6 +120,11 @@ pub(super) async fn providers(reader: &Reader<'_>) -> Fetched<Vec<LoginProvider>
             id,
             replaces_groups: found.sync_mappings && !found.group_mappings.is_empty(),
             replaces_roles: found.sync_mappings && !found.role_mappings.is_empty(),
+            mapped_groups: found
+                .group_mappings
+                .into_iter()
+                .flat_map(|it| it.groups)
+                .collect(),
         });
     }
     Ok(providers)

@@ -111,4 +111,6 @@ pub struct LoginProvider {
     pub replaces_groups: bool,
     /// The same for the user's roles in the organisation and its environments.
     pub replaces_roles: bool,
+    /// The IDs of the groups that its mappings give.
+    pub mapped_groups: Vec<String>,
 }

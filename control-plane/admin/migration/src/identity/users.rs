@@ -116,7 +116,7 @@ fn free_link(
         return Ok(Some(link));
     };
     let message = format!(
-        "this person already logs in to the account {:?}; unlink or delete that account, and run again",
+        "this person already logs in to the account {:?}, which has neither their roles nor their exclusions from plans and pages; unlink or delete that account, and run again",
         other.as_str()
     );
     cx.needs_work("link-taken", "link", message);
