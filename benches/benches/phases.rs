@@ -302,6 +302,7 @@ fn gateway(configuration: &ConfigSnapshot) -> Gateway {
 
 fn connection() -> Rc<ConnectionInfo> {
     Rc::new(ConnectionInfo {
+        gateway: None,
         remote: SocketAddr::from(([192, 0, 2, 1], 50_000)),
         local: SocketAddr::from(([192, 0, 2, 2], 80)),
         tls: None,

@@ -12,9 +12,11 @@
 mod health;
 mod listeners;
 mod plane;
+mod routing;
 
 pub use self::{
     health::{ActiveCluster, ServingFault, TrafficTotals},
     listeners::{BoundListener, ListenerSettings, Listeners, StartContext, StartError},
     plane::{DataPlane, StagedConfig},
+    routing::{EncodedRoute, LoadedGateway, RoutingConfig, RoutingRejection},
 };

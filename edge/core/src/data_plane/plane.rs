@@ -5,7 +5,10 @@ use std::{collections::BTreeSet, fmt::Debug, sync::Arc, time::Duration};
 use prometheus_client::registry::Registry;
 use tidegate_model::ConfigSnapshot;
 
-use super::{ActiveCluster, Listeners, ServingFault, StartContext, StartError, TrafficTotals};
+use super::{
+    ActiveCluster, Listeners, RoutingConfig, RoutingRejection, ServingFault, StartContext,
+    StartError, TrafficTotals,
+};
 use crate::{compile::ObjectRejection, node::NodeInfo, watch::WatchSource};
 
 /// Serves the APIs of one protocol. It owns its active configuration and its metrics.
@@ -93,6 +96,17 @@ pub trait StagedConfig: Send {
         node: &NodeInfo,
     ) -> Vec<ObjectRejection> {
         self.compile(snapshot, node)
+    }
+
+    /// Compiles the Gateways and Routes, and returns all current rejections, also those of unchanged objects. May block.
+    ///
+    /// The gateway calls this once for every configuration, after the last compilation of its APIs.
+    fn compile_routes(
+        &mut self,
+        _routing: &RoutingConfig,
+        _node: &NodeInfo,
+    ) -> Vec<RoutingRejection> {
+        Vec::new()
     }
 
     /// Whether a version of the API `id` is known to be in the compiled configuration.

@@ -107,6 +107,7 @@ impl Client {
             ..TlsInfo::default()
         });
         ConnectionInfo {
+            gateway: None,
             remote: (self.address, 0).into(),
             local: (Ipv4Addr::LOCALHOST, port).into(),
             tls: tls.map(Into::into),

@@ -193,6 +193,7 @@ async fn trace(
     let local = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
     for server_id in SERVER_IDS {
         let connection = ConnectionInfo {
+            gateway: None,
             remote: local,
             local,
             tls: None,

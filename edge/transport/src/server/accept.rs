@@ -153,6 +153,7 @@ async fn accept_plain<H: Handler>(worker: &Rc<Worker<H>>, listener: TcpListener)
                     return;
                 };
                 let info = ConnectionInfo {
+                    gateway: None,
                     remote: addresses.client,
                     local: addresses.server,
                     tls: None,
@@ -200,6 +201,7 @@ async fn serve_tls<H: Handler>(
     let tls = TlsInfo::of(stream.get_ref().1, verifier.as_deref());
     let speaks_http2 = tls.alpn.as_deref() == Some(b"h2");
     let info = ConnectionInfo {
+        gateway: None,
         remote: addresses.client,
         local: addresses.server,
         tls: Some(tls),

@@ -1,6 +1,6 @@
 //! The interface between the server and the code that handles requests.
 
-use std::{future::Future, net::SocketAddr, rc::Rc};
+use std::{future::Future, net::SocketAddr, rc::Rc, sync::Arc};
 
 use tidegate_policy::budget::Budgets;
 
@@ -60,6 +60,17 @@ pub struct ConnectionInfo {
     pub server_id: &'static str,
     /// Its place in the budget of connections.
     pub slot: ConnectionSlot,
+    /// The port of a Gateway that has accepted the connection; `None` on the edge's own listeners.
+    pub gateway: Option<Arc<GatewayPort>>,
+}
+
+/// A port of a Gateway.
+#[derive(Debug, PartialEq, Eq)]
+pub struct GatewayPort {
+    /// The ID of the Gateway.
+    pub gateway: Box<str>,
+    /// The port to which clients connect. The edge may bind another one.
+    pub port: u16,
 }
 
 /// The handler's response to a request. Boxed because it is moved often.

@@ -26,7 +26,7 @@ pub(crate) use self::accept::{Listeners, run};
 pub use self::{
     accept::{Balancers, serve_connection},
     connection::ClientBody,
-    handler::{ConnectionInfo, Handler, Reply},
+    handler::{ConnectionInfo, GatewayPort, Handler, Reply},
     limits::{Http2Limits, Limits},
     rejection::Rejection,
     slots::ConnectionSlot,

@@ -112,6 +112,7 @@ fn begin<'s>(gateway: &'s Gateway, route: &'s Route<'s>, channel: &str) -> Reque
     };
     let unspecified = SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0));
     let connection = ConnectionInfo {
+        gateway: None,
         remote: unspecified,
         local: unspecified,
         tls: None,
