@@ -20,6 +20,7 @@ const FILES: &[&str] = &[
     "tidegate/admin/v1/debug.proto",
     "tidegate/admin/v1/edge.proto",
     "tidegate/admin/v1/environment.proto",
+    "tidegate/admin/v1/gateway.proto",
     "tidegate/admin/v1/health.proto",
     "tidegate/admin/v1/impact.proto",
     "tidegate/admin/v1/login.proto",

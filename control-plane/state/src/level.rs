@@ -153,6 +153,9 @@ pub const RESTRICTED_TAGS: u32 = 7;
 /// Level that introduces the expiries of keys that an automation client no longer lists.
 pub const UNLISTED_KEYS: u32 = 7;
 
+/// Level that introduces gateways, routes and the route listeners of APIs.
+pub const GATEWAYS: u32 = 7;
+
 /// Stops the replica when the transaction is of a newer release.
 pub(crate) fn check_release(min_level: u32) -> Result<(), ApplyError> {
     if min_level > SUPPORTED {

@@ -39,10 +39,15 @@ impl Source {
     /// Like [`Self::deployed_apis`], for a kind of asset.
     pub fn deployed(kind: AssetKind, environment: &str) -> [Self; 2] {
         let subject = RolloutSubject::new(kind, "");
-        [subject.kind(), &subject.candidate_kind()].map(|kind| Self {
+        [subject.kind(), &subject.candidate_kind()].map(|kind| Self::live(environment, kind))
+    }
+
+    /// The live objects of a kind.
+    pub fn live(environment: &str, kind: &str) -> Self {
+        Self {
             table: Table::Live,
             prefix: key::live(environment, kind, ""),
-        })
+        }
     }
 
     /// All resources, entries of stored indexes and live objects.

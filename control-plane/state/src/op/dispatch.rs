@@ -20,6 +20,7 @@ use super::{
     quota::{self, MarkQuotas, PutQuotaOwners, SetHighWaterMarks},
     reseal::{self, Reseal},
     rollout::{self, EndRollout, PutWaves},
+    routing::{self, PublishRouting},
     secrets::{self, PutSecrets},
     subscription::{self, PutSubscription},
     switch_times::{self, PutSwitchTimes},
@@ -163,6 +164,9 @@ pub enum Op {
     /// Publishes when a Kafka API has switched clusters.
     #[prost(message, tag = "72")]
     PutSwitchTimes(PutSwitchTimes),
+    /// Replaces what edges get of a gateway or a route.
+    #[prost(message, tag = "73")]
+    PublishRouting(PublishRouting),
 }
 
 macro_rules! into_op {
@@ -220,6 +224,7 @@ into_op!(
     PutSecrets,
     Reseal,
     PutSwitchTimes,
+    PublishRouting,
 );
 
 /// Wraps one operation, since protobuf cannot repeat a oneof.
@@ -227,7 +232,7 @@ into_op!(
 pub(crate) struct OpEnvelope {
     #[prost(
         oneof = "Op",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 40, 41, 45, 50, 51, 52, 53, 60, 70, 71, 72"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32, 33, 40, 41, 45, 50, 51, 52, 53, 60, 70, 71, 72, 73"
     )]
     pub(crate) kind: Option<Op>,
 }
@@ -262,6 +267,7 @@ pub(crate) fn run(overlay: &mut TxnOverlay<'_>, op: &Op) -> Result<(), OpError> 
         Op::RevokeIdentity(op) => identity::revoke(overlay, op),
         Op::PutAuthority(op) => authority::put(overlay, op),
         Op::PutSigningKey(op) => authority::put_signing_key(overlay, op),
+        Op::PublishRouting(op) => routing::publish(overlay, op),
         Op::PublishCertificate(op) => certificate::publish(overlay, op),
         Op::PutFallback(op) => fallback::put(overlay, op),
         Op::PutWaves(op) => rollout::put_waves(overlay, op),

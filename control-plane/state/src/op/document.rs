@@ -4,7 +4,7 @@ use crate::{
     Collection as _, Documents, EnvironmentId, code,
     collection::write::{self, Rules},
     level,
-    op::{certificate, ownership},
+    op::{certificate, live, ownership, routing::ROUTING_KINDS},
     record::DocumentRecord,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
@@ -61,6 +61,8 @@ impl Rules for Documents<'_> {
     ) -> Result<(), OpError> {
         if self.kind == certificate::CERTIFICATE {
             certificate::withdraw(overlay, environment, &record.id)?;
+        } else if ROUTING_KINDS.contains(&self.kind) {
+            live::clear(overlay, environment, self.kind, &record.id)?;
         }
         let key = self.resource_key(environment, &record.id);
         // First, so that documents which own each other are deleted once.

@@ -4,9 +4,10 @@ use super::dispatch::Op;
 use crate::{
     level::{
         ASSET_ROLLOUTS, AUDIT, CERTIFICATES, CLOSED_PLANS, DOCUMENTS, DRAFT_CLOSINGS,
-        ENVIRONMENT_DELETION, EXACT_QUOTA_MARKS, FALLBACKS, KEPT_ACTORS, MARK_GENERATIONS,
-        MIGRATION, NODE_RECORDS, OWNERSHIP, QUOTAS, REMOVED_ADDRESSES, ROLLOUTS, SCRAM_KEYS,
-        SECRETS_ROTATION, SEEN_IDENTITIES, SWITCH_TIMES, TERMS, USERS, WEBHOOK_POSITIONS, WEBHOOKS,
+        ENVIRONMENT_DELETION, EXACT_QUOTA_MARKS, FALLBACKS, GATEWAYS, KEPT_ACTORS,
+        MARK_GENERATIONS, MIGRATION, NODE_RECORDS, OWNERSHIP, QUOTAS, REMOVED_ADDRESSES, ROLLOUTS,
+        SCRAM_KEYS, SECRETS_ROTATION, SEEN_IDENTITIES, SWITCH_TIMES, TERMS, USERS,
+        WEBHOOK_POSITIONS, WEBHOOKS,
     },
     query,
     reader::StateReader,
@@ -36,6 +37,7 @@ pub fn required(op: &Op) -> u32 {
         Op::AppendAudit(op) if op.is_charged_to_actor => OWNERSHIP,
         Op::AppendAudit(_) => AUDIT,
         Op::PublishCertificate(_) => CERTIFICATES,
+        Op::PublishRouting(_) => GATEWAYS,
         Op::PutDocument(op) if op.keeps_actor => op.level.max(KEPT_ACTORS),
         Op::PutSecrets(_) | Op::Reseal(_) => SECRETS_ROTATION,
         Op::PutSwitchTimes(_) => SWITCH_TIMES,
