@@ -10,7 +10,10 @@ use tidegate_edge_core::{
     outbound::ServiceSettings,
     watch::{EndpointWatcher, WatchSource},
 };
-use tidegate_edge_transport::tls::{ManagedCertificates, PinnedCertificates};
+use tidegate_edge_transport::{
+    server::DynamicPorts,
+    tls::{ManagedCertificates, PinnedCertificates},
+};
 use tidegate_policy::budget::Budgets;
 
 use crate::{
@@ -42,6 +45,8 @@ pub(crate) struct DataPlanes {
     pub(crate) pinned: Arc<PinnedCertificates>,
     /// The server certificates of the active view.
     pub(crate) certificates: Arc<ManagedCertificates>,
+    /// The ports of Gateways.
+    pub(crate) ports: Arc<DynamicPorts>,
     /// What the APIs of all protocols share.
     pub(crate) budgets: Budgets,
 }
@@ -60,12 +65,14 @@ impl DataPlanes {
     /// Takes the data planes in the order in which they start, activate and drain.
     pub(crate) fn new(
         certificates: Arc<ManagedCertificates>,
+        ports: Arc<DynamicPorts>,
         budgets: Budgets,
         planes: Vec<Box<dyn DataPlane>>,
     ) -> Self {
         Self {
             planes: planes.into(),
             pinned: Arc::default(),
+            ports,
             budgets,
             certificates,
         }

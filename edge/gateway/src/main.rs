@@ -23,6 +23,7 @@ mod objects;
 mod query_handlers;
 mod quota;
 mod relay;
+mod routing;
 mod sandbox;
 mod script_process;
 mod secrets;

@@ -238,6 +238,7 @@ fn spawn_background_tasks(
     let (planes, window) = (local.activation.data_planes(), &local.state.traffic);
     let samples = metric_samples::run(planes.clone(), window.clone(), config.analytics.is_some());
     tasks.spawn("metric samples", samples);
+    tasks.spawn("port retry", sync_client::retry_ports(Arc::clone(local)));
     tasks.spawn("cache retry", cache_retry::run(Arc::clone(local)));
     tasks.spawn("token eviction", async {
         loop {

@@ -6,7 +6,7 @@ use tidegate_edge_core::{data_plane::ListenerSettings, outbound::ServiceSettings
 use tidegate_edge_http::{GatewaySettings, HttpDataPlane, HttpSettings, LiveConfig};
 use tidegate_edge_kafka::{KafkaDataPlane, KafkaLimits, KafkaSessions, KafkaSettings};
 use tidegate_edge_tcp::{TcpDataPlane, TcpLimits, TcpSettings};
-use tidegate_edge_transport::server::Limits;
+use tidegate_edge_transport::server::{DynamicPorts, Limits};
 use tidegate_policy::budget::{Budgets, Resource};
 
 use crate::{
@@ -43,11 +43,14 @@ pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
     };
     let webhooks = Arc::clone(&http.gateway.webhooks);
     let certificates = Arc::clone(&http.gateway.certificates);
+    let ip = config.listen.http.address.ip();
+    let ports = Arc::new(DynamicPorts::new(ip, config.workers, config.listen.ports()));
     let planes = DataPlanes::new(
         certificates,
+        Arc::clone(&ports),
         budgets,
         vec![
-            Box::new(HttpDataPlane::new(http, Arc::clone(&live))),
+            Box::new(HttpDataPlane::new(http, Arc::clone(&live)).with_ports(ports)),
             Box::new(TcpDataPlane::new(tcp)),
             Box::new(KafkaDataPlane::new(kafka, sessions.clone())),
         ],

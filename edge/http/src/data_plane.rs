@@ -15,7 +15,7 @@ use tidegate_edge_core::{
 };
 use tidegate_edge_transport::{
     bind::{ListenAddresses, Workers, start_workers},
-    server::{Balancers, Limits},
+    server::{Balancers, DynamicPorts, Limits},
 };
 use tidegate_model::ConfigSnapshot;
 use tokio_util::sync::CancellationToken;
@@ -52,6 +52,7 @@ pub struct HttpDataPlane {
     settings: HttpSettings,
     live: Arc<LiveConfig>,
     metrics: Metrics,
+    ports: Option<Arc<DynamicPorts>>,
 }
 
 impl HttpDataPlane {
@@ -62,20 +63,30 @@ impl HttpDataPlane {
             settings,
             live,
             metrics: Metrics::new(),
+            ports: None,
         }
+    }
+
+    /// Also serves the ports of Gateways.
+    #[must_use]
+    pub fn with_ports(mut self, ports: Arc<DynamicPorts>) -> Self {
+        self.ports = Some(ports);
+        self
     }
 
     fn binds(&self, tls: Option<&mut ListenerTls>) -> ListenAddresses {
         let (http, https) = (&self.settings.http, self.settings.https.as_ref());
         ListenAddresses {
             http: Some(http.address),
+            dynamic: self.ports.clone(),
             client_verifier: tls.as_deref().map(ListenerTls::client_verifier),
             https: https
                 .zip(tls)
                 .map(|(https, tls)| (https.address, tls.server_config(TLS))),
             balancers: Balancers {
                 http: http.balancers.clone(),
-                https: https.and_then(|https| https.balancers.clone()),
+                // A Gateway can have HTTPS ports on an edge that has no such listener.
+                https: https.unwrap_or(http).balancers.clone(),
             },
         }
     }

@@ -13,13 +13,12 @@ use std::{
 
 use arc_swap::ArcSwap;
 use rustls::ServerConfig;
-use socket2::{Domain, Protocol, Socket, Type};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    io::BACKLOG,
+    reuse_port,
     runtime::runtime,
-    server::{Balancers, Handler, Limits, Listeners, run},
+    server::{Balancers, DynamicPorts, Handler, Limits, Listeners, WorkerPorts, run},
     tls::ClientVerifier,
 };
 
@@ -40,6 +39,8 @@ pub struct ListenAddresses {
     pub client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
     /// Load balancers in front of the edge.
     pub balancers: Balancers,
+    /// The ports of Gateways. They must have been created for the same number of workers.
+    pub dynamic: Option<Arc<DynamicPorts>>,
 }
 
 /// Where the workers listen.
@@ -140,13 +141,17 @@ pub fn start_workers<H: Handler>(
         let make_handler = Arc::clone(&make_handler);
         let limits = limits.clone();
         let drain_worker = drain.clone();
+        let dynamic = binds
+            .dynamic
+            .clone()
+            .map(|ports| WorkerPorts { ports, index });
         let runtime = runtime;
         let thread = std::thread::Builder::new()
             .name(format!("http-{index}"))
             .spawn(move || {
                 let served = runtime().and_then(|runtime| {
                     runtime.block_on(async {
-                        let listeners = sockets.into_listeners()?;
+                        let listeners = sockets.into_listeners(dynamic)?;
                         run(make_handler(index), limits, listeners, drain_worker).await;
                         Ok(())
                     })
@@ -180,7 +185,7 @@ struct WorkerSockets {
 }
 
 impl WorkerSockets {
-    fn into_listeners(self) -> io::Result<Listeners> {
+    fn into_listeners(self, dynamic: Option<WorkerPorts>) -> io::Result<Listeners> {
         let http = self
             .http
             .map(tokio::net::TcpListener::from_std)
@@ -192,6 +197,7 @@ impl WorkerSockets {
         Ok(Listeners {
             http,
             https,
+            dynamic,
             balancers: self.balancers,
             client_verifier: self.client_verifier,
         })
@@ -223,40 +229,9 @@ fn bind(
     requested: SocketAddr,
     bound: &mut Option<SocketAddr>,
 ) -> Result<std::net::TcpListener, StartError> {
-    let is_first = bound.is_none();
     let address = bound.unwrap_or(requested);
-    let listen = || -> io::Result<std::net::TcpListener> {
-        if is_first && address.port() != 0 {
-            ensure_unused(address)?;
-        }
-        let socket = Socket::new(
-            Domain::for_address(address),
-            Type::STREAM,
-            Some(Protocol::TCP),
-        )?;
-        socket.set_reuse_address(true)?;
-        socket.set_reuse_port(true)?;
-        socket.set_nonblocking(true)?;
-        socket.bind(&address.into())?;
-        socket.listen(BACKLOG)?;
-        Ok(socket.into())
-    };
-    let listener = listen().map_err(|source| StartError::Listen { address, source })?;
-    let local = listener
-        .local_addr()
-        .map_err(|source| StartError::Listen { address, source })?;
-    *bound = Some(local);
+    let failed = |source| StartError::Listen { address, source };
+    let listener = reuse_port::listen(address, bound.is_none()).map_err(failed)?;
+    *bound = Some(listener.local_addr().map_err(failed)?);
     Ok(listener)
-}
-
-/// Fails if `address` is already in use. Otherwise `SO_REUSEPORT` would silently let a second
-/// process of the same user share the port, and each would get half of the connections.
-fn ensure_unused(address: SocketAddr) -> io::Result<()> {
-    let probe = Socket::new(
-        Domain::for_address(address),
-        Type::STREAM,
-        Some(Protocol::TCP),
-    )?;
-    probe.set_reuse_address(true)?;
-    probe.bind(&address.into())
 }

@@ -26,6 +26,7 @@ mod interim;
 pub mod io;
 pub mod message;
 pub mod proxy_protocol;
+mod reuse_port;
 pub mod runtime;
 pub mod server;
 pub mod tally;

@@ -43,7 +43,7 @@ const ALLOWED: &[&str] = &[
     "edge/core/src/discovery/",
     "edge/gateway/src/membership/",
     "edge/secrets/",
-    "edge/transport/src/bind.rs",
+    "edge/transport/src/reuse_port.rs",
     "shared/otel/otlp/",
     // Its callers are checked.
     "shared/net/src/http_client.rs",

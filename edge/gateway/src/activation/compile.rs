@@ -53,7 +53,7 @@ impl Activation {
             work.objects.scope = Scope::All;
         }
         let labels = self.labels(view);
-        let (mut selection, compiled, mut rejections) = loop {
+        let (mut selection, mut compiled, mut rejections) = loop {
             let selection = work.candidates.select(view, &labels);
             let (compiled, rejections) =
                 self.compile_selected(work, &selection.view, quarantine, trigger);
@@ -74,6 +74,7 @@ impl Activation {
             work.certificates
                 .stage(view, &loader, trigger == Trigger::Rotation),
         );
+        rejections.extend(self.compile_routing(work, view, &loader, &mut compiled));
         work.view = Some(Arc::clone(view));
         work.selected = Some(selection.view);
         let position = view.manifest().position();
@@ -83,9 +84,7 @@ impl Activation {
             subscriptions: work.objects.subscription_count(),
             rejected: rejections.len(),
             has_pending_secrets: rejections.iter().any(|one| one.code == SECRET_PENDING),
-            is_withheld: work.is_excluded
-                || work.organization == OrganizationFlows::Missing
-                || work.quarantine.affects_all(view),
+            is_withheld: work.withholds(view),
         };
         work.prepared = Some(Prepared {
             position,
@@ -102,6 +101,24 @@ impl Activation {
                 }
             })),
         });
+        rejections
+    }
+
+    fn compile_routing(
+        &self,
+        work: &mut CompileState,
+        view: &VerifiedView,
+        loader: &Loader<'_>,
+        compiled: &mut Compiled,
+    ) -> Vec<ObjectRejection> {
+        let mut rejections = match work.withholds(view) {
+            true => work.routing.withhold(view),
+            false => work
+                .routing
+                .stage(view, &work.quarantine, loader, &self.planes.ports),
+        };
+        rejections
+            .extend(compiled.compile_routes(work.routing.config(), &self.node_for_view(view)));
         rejections
     }
 

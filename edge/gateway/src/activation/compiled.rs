@@ -4,7 +4,7 @@ use std::{collections::HashSet, sync::Arc};
 
 use tidegate_edge_core::{
     compile::ObjectRejection,
-    data_plane::StagedConfig,
+    data_plane::{RoutingConfig, StagedConfig},
     node::NodeInfo,
     plan::{Fingerprint, pinned_certificate},
 };
@@ -14,10 +14,11 @@ use tidegate_sync::edge;
 use crate::{
     data_planes::DataPlanes,
     objects::{Objects, Scope},
+    routing,
 };
 
 /// Listeners whose data plane takes single APIs. The others get all of their APIs in every compilation.
-const INCREMENTAL_LISTENERS: [&str; 2] = ["http", "subscription"];
+const INCREMENTAL_LISTENERS: [&str; 3] = ["http", "route", "subscription"];
 
 /// The staged configurations of all data planes.
 pub(super) struct Compiled {
@@ -74,6 +75,19 @@ impl Compiled {
                 Scope::Apis(ids) => staged.compile_changes(snapshot, ids, node),
             })
             .collect()
+    }
+
+    /// Compiles Gateways and Routes after the APIs, and returns their rejections.
+    pub(super) fn compile_routes(
+        &mut self,
+        config: &RoutingConfig,
+        node: &NodeInfo,
+    ) -> Vec<edge::ObjectRejection> {
+        let rejections = self
+            .staged
+            .iter_mut()
+            .flat_map(|it| it.compile_routes(config, node));
+        rejections.map(routing::invalid).collect()
     }
 
     /// Has the next compilation try a rejected object again, and so report it again.

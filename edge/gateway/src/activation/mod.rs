@@ -4,6 +4,7 @@ mod candidates;
 mod compile;
 mod compiled;
 mod deployment_spans;
+mod older_consent;
 mod older_version;
 mod organization;
 mod steps;

@@ -7,13 +7,15 @@ use serde_json::{Value, json};
 use tidegate_model::{ApiObject, TagSelector, api::PHASE_FIELDS};
 use tidegate_policy::Protection;
 
+use super::older_consent::restrict_consent;
+
 /// Fields of an API, besides its flows and plans, that can decide on access.
 const ACCESS_FIELDS: [&str; 3] = ["flowExecution", "resources", "properties"];
 
 /// Why the newest version does not run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cause {
-    /// It never ran, and its deployment has failed. Only the plans that it withdraws take effect.
+    /// It never ran, and its deployment has failed. Only the plans and the consent that it withdraws take effect.
     Rejected,
     /// It ran before a crash loop, so its author relies on all of its rules.
     Quarantined,
@@ -47,6 +49,10 @@ pub(super) fn restrict(
     if head.started != true || (cause == Cause::Quarantined && !has_same_rules()) {
         return None;
     }
+    let has_less_consent = restrict_consent(&mut old, new);
+    if has_less_consent && old.get("listeners")?.as_array()?.is_empty() {
+        return None;
+    }
     let plans = old.get_mut("plans")?.as_array_mut()?;
     let before = plans.len();
     plans.retain(|plan| {
@@ -55,7 +61,7 @@ pub(super) fn restrict(
     });
     match plans.len() {
         0 => None,
-        count if count == before => Some(Arc::clone(older)),
+        count if count == before && !has_less_consent => Some(Arc::clone(older)),
         _ => Some(Arc::new(ApiObject {
             definition: old.into(),
             ..ApiObject::clone(older)

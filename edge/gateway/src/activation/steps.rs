@@ -33,6 +33,7 @@ use crate::{
     data_planes::DataPlanes,
     node_state::{ActiveViewInfo, ApiInfo, NodeState},
     objects::{Fallbacks, Objects, Scope},
+    routing::ViewRouting,
     secrets::{Binder, Secrets},
 };
 
@@ -87,6 +88,7 @@ pub(super) struct CompileState {
     pub(super) objects: Objects,
     pub(super) binder: Binder,
     pub(super) certificates: ViewCertificates,
+    pub(super) routing: ViewRouting,
     pub(super) prepared: Option<Prepared>,
     /// The spans of the deployments in the prepared view.
     pub(super) spans: Vec<Span>,
@@ -104,6 +106,13 @@ pub(super) struct Prepared {
 }
 
 impl CompileState {
+    /// Whether this edge must serve nothing of `view`.
+    pub(super) fn withholds(&self, view: &VerifiedView) -> bool {
+        self.is_excluded
+            || self.organization == OrganizationFlows::Missing
+            || self.quarantine.affects_all(view)
+    }
+
     /// Returns no keys for a view from before the first rotation, which a restore brings back.
     pub(super) fn rotated_keys_for(&self, view: &VerifiedView) -> RotatedKeys {
         match view.manifest().session_key_version < RotatedKeys::VERSION_MIN {
@@ -148,6 +157,7 @@ impl Activation {
             objects: Objects::default(),
             binder: Binder::new(secrets.clone()),
             certificates: ViewCertificates::default(),
+            routing: ViewRouting::default(),
             prepared: None,
             spans: Vec::new(),
         });
@@ -346,6 +356,14 @@ impl Activation {
         new.for_each(log);
     }
 
+    /// Compiles the newest view again if a port that it could not bind has become free.
+    pub(crate) fn retry_ports(&self, state: &NodeState) {
+        let freed = self.work().routing.bind_freed(&self.planes.ports);
+        if freed.is_some() {
+            self.recompile(state);
+        }
+    }
+
     /// Whether this process has started with a quarantine, and has not lifted it.
     pub(crate) fn has_quarantine(&self) -> bool {
         !self.work().quarantine.is_empty()
@@ -416,6 +434,8 @@ impl Activation {
         apis.extend(prepared.apis.into_iter().map(|api| (api.id.clone(), api)));
         drop(apis);
         let next_scope = prepared.compiled.activate(&self.planes);
+        // After the data planes, so that the first request to a new port finds its routes.
+        work.routing.activate(&self.planes.ports);
         work.objects.mark_active(next_scope);
         state.rollouts.follow(prepared.rollouts);
         state.discovery.track(|| self.planes.watched());

@@ -26,10 +26,10 @@ pub(crate) struct Loader<'a> {
 
 /// Why an object cannot be used.
 #[derive(Debug)]
-pub(super) struct LoadError {
+pub(crate) struct LoadError {
     pub(super) code: &'static str,
-    pub(super) field: &'static str,
-    pub(super) message: String,
+    pub(crate) field: &'static str,
+    pub(crate) message: String,
 }
 
 impl LoadError {
@@ -82,12 +82,8 @@ impl Loader<'_> {
         object: &CertificateObject,
         subscriptions: &mut Vec<Subscription>,
     ) -> Result<(KeyPair, Option<Expiry>), LoadError> {
-        let parse = |chain: &str, key: &str| {
-            KeyPair::parse(chain, key)
-                .map_err(|error| LoadError::invalid(error.field(), &format!("expected {error}")))
-        };
         Ok(match &object.material {
-            Material::Stored { chain, key, .. } => (parse(chain, &self.open(key)?)?, None),
+            Material::Stored { chain, key, .. } => (self.open_pair(chain, key)?, None),
             Material::Secret { chain, key } => {
                 let [chain_pem, key_pem] = [("certificate", chain), ("key", key)]
                     .map(|(field, reference)| self.read(object, field, reference, subscriptions));
@@ -102,6 +98,11 @@ impl Loader<'_> {
                 (pair, expiry)
             }
         })
+    }
+
+    /// Parses a chain with its sealed key.
+    pub(crate) fn open_pair(&self, chain: &str, sealed: &str) -> Result<KeyPair, LoadError> {
+        parse(chain, &self.open(sealed)?)
     }
 
     fn open(&self, sealed: &str) -> Result<Zeroizing<String>, LoadError> {
@@ -153,4 +154,9 @@ impl Loader<'_> {
             Err(error) => Err(failure(SECRET_UNAVAILABLE, &error)),
         }
     }
+}
+
+fn parse(chain: &str, key: &str) -> Result<KeyPair, LoadError> {
+    KeyPair::parse(chain, key)
+        .map_err(|error| LoadError::invalid(error.field(), &format!("expected {error}")))
 }

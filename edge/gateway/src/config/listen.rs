@@ -32,6 +32,16 @@ pub(crate) struct Listen {
 }
 
 impl Listen {
+    /// Returns the ports that the settings name.
+    pub(crate) fn ports(&self) -> BTreeSet<u16> {
+        let servers = [&self.http].into_iter().chain(&self.https).chain(&self.tcp);
+        let others = [Some(self.technical), self.relay, self.kafka.tls];
+        let addresses = servers
+            .map(|it| it.address)
+            .chain(others.into_iter().flatten());
+        addresses.map(|it| it.port()).collect()
+    }
+
     /// Returns the servers as `TYPE/ID`, with the type of the listeners that they serve.
     pub(crate) fn servers(&self) -> Vec<String> {
         let http = [&self.http].into_iter().chain(&self.https);

@@ -8,6 +8,7 @@ mod client;
 mod connect;
 mod exclusion;
 mod local;
+mod port_retry;
 mod quarantine_retry;
 mod rotated_keys;
 mod secret_rotation;
@@ -15,6 +16,6 @@ mod sources;
 
 pub(crate) use self::{
     certificate_renewal::run as renew_certificate, client::SyncClient, exclusion::check_membership,
-    local::Local, quarantine_retry::retry_quarantined, secret_rotation::recompile_on_change,
-    sources::Sources,
+    local::Local, port_retry::retry_ports, quarantine_retry::retry_quarantined,
+    secret_rotation::recompile_on_change, sources::Sources,
 };

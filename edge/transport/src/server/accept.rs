@@ -19,7 +19,7 @@ use tokio_rustls::TlsAcceptor;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    ConnectionInfo, Handler, Limits, Rejection,
+    ConnectionInfo, GatewayPort, Handler, Limits, Rejection, WorkerPorts,
     connection::ClientConnection,
     http1::{self, ServeOutcome},
     http2,
@@ -46,7 +46,7 @@ pub(crate) struct Worker<H> {
     pub(super) handler: Rc<H>,
     pub(super) limits: Limits,
     pub(super) draining: Cell<bool>,
-    connections: Cell<usize>,
+    connections: Rc<Cell<usize>>,
     slots: Rc<Slots>,
     balancers: Balancers,
     client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
@@ -56,6 +56,7 @@ pub(crate) struct Worker<H> {
 pub(crate) struct Listeners {
     pub(crate) http: Option<TcpListener>,
     pub(crate) https: Option<(TcpListener, Arc<ArcSwap<ServerConfig>>)>,
+    pub(crate) dynamic: Option<WorkerPorts>,
     pub(crate) balancers: Balancers,
     pub(crate) client_verifier: Option<Arc<ArcSwap<ClientVerifier>>>,
 }
@@ -71,6 +72,7 @@ pub(crate) async fn run<H: Handler>(
     let Listeners {
         http,
         https,
+        dynamic,
         balancers,
         client_verifier,
     } = listeners;
@@ -82,10 +84,13 @@ pub(crate) async fn run<H: Handler>(
         handler,
         limits,
         draining: Cell::new(false),
-        connections: Cell::new(0),
+        connections: Rc::default(),
         balancers,
         client_verifier,
     });
+    if let Some(dynamic) = dynamic {
+        tokio::task::spawn_local(dynamic.serve(Rc::clone(&worker), drain.clone()));
+    }
     {
         let mut cancelled = pin!(drain.cancelled());
         let mut plain = pin!(async {
@@ -136,7 +141,7 @@ pub async fn serve_connection<H: Handler>(handler: Rc<H>, stream: TcpStream, inf
         handler,
         limits: Limits::default(),
         draining: Cell::new(false),
-        connections: Cell::new(0),
+        connections: Rc::default(),
         balancers: Balancers::default(),
         client_verifier: None,
     });
@@ -145,25 +150,33 @@ pub async fn serve_connection<H: Handler>(handler: Rc<H>, stream: TcpStream, inf
 
 async fn accept_plain<H: Handler>(worker: &Rc<Worker<H>>, listener: TcpListener) {
     loop {
-        let (mut stream, remote) = accept(&listener).await;
+        let (stream, remote) = accept(&listener).await;
         worker
-            .spawn(async move |worker, slot| {
-                let balancers = worker.balancers.http.as_ref();
-                let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
-                    return;
-                };
-                let info = ConnectionInfo {
-                    gateway: None,
-                    remote: addresses.client,
-                    local: addresses.server,
-                    tls: None,
-                    server_id: "http",
-                    slot,
-                };
-                serve_http1(worker, Io::Plain(stream), Rc::new(info)).await;
-            })
+            .spawn(async move |worker, slot| serve_plain(worker, stream, remote, slot, None).await)
             .await;
     }
+}
+
+pub(super) async fn serve_plain<H: Handler>(
+    worker: Rc<Worker<H>>,
+    mut stream: TcpStream,
+    remote: SocketAddr,
+    slot: ConnectionSlot,
+    gateway: Option<Arc<GatewayPort>>,
+) {
+    let balancers = worker.balancers.http.as_ref();
+    let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
+        return;
+    };
+    let info = ConnectionInfo {
+        gateway,
+        remote: addresses.client,
+        local: addresses.server,
+        tls: None,
+        server_id: "http",
+        slot,
+    };
+    serve_http1(worker, Io::Plain(stream), Rc::new(info)).await;
 }
 
 async fn accept_tls<H: Handler>(
@@ -175,17 +188,20 @@ async fn accept_tls<H: Handler>(
         let (stream, remote) = accept(&listener).await;
         let config = config.load_full();
         worker
-            .spawn(async move |worker, slot| serve_tls(worker, stream, remote, config, slot).await)
+            .spawn(async move |worker, slot| {
+                serve_tls(worker, stream, remote, config, slot, None).await
+            })
             .await;
     }
 }
 
-async fn serve_tls<H: Handler>(
+pub(super) async fn serve_tls<H: Handler>(
     worker: Rc<Worker<H>>,
     mut stream: TcpStream,
     remote: SocketAddr,
     config: Arc<ServerConfig>,
     slot: ConnectionSlot,
+    gateway: Option<Arc<GatewayPort>>,
 ) {
     let balancers = worker.balancers.https.as_ref();
     let Some(addresses) = worker.prepare(&mut stream, remote, balancers).await else {
@@ -201,7 +217,7 @@ async fn serve_tls<H: Handler>(
     let tls = TlsInfo::of(stream.get_ref().1, verifier.as_deref());
     let speaks_http2 = tls.alpn.as_deref() == Some(b"h2");
     let info = ConnectionInfo {
-        gateway: None,
+        gateway,
         remote: addresses.client,
         local: addresses.server,
         tls: Some(tls),
@@ -229,7 +245,7 @@ async fn serve_http1<H: Handler>(worker: Rc<Worker<H>>, io: Io, info: Rc<Connect
     }
 }
 
-async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
+pub(super) async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
     loop {
         match listener.accept().await {
             Ok(accepted) => return accepted,
@@ -242,8 +258,24 @@ async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
 }
 
 impl<H: Handler> Worker<H> {
+    /// Returns the state for the connections of one dynamic port. They count towards the same limits, but drain separately.
+    pub(super) fn for_port(&self, client_verifier: Option<Arc<ClientVerifier>>) -> Rc<Self> {
+        Rc::new(Self {
+            handler: Rc::clone(&self.handler),
+            limits: self.limits.clone(),
+            draining: Cell::new(false),
+            connections: Rc::clone(&self.connections),
+            slots: Rc::clone(&self.slots),
+            balancers: self.balancers.clone(),
+            client_verifier: client_verifier.map(|it| Arc::new(ArcSwap::new(it))),
+        })
+    }
+
     /// Serves a new connection in a task, or closes it if the worker or the edge is at its limit.
-    async fn spawn(self: &Rc<Self>, serve: impl AsyncFnOnce(Rc<Self>, ConnectionSlot) + 'static) {
+    pub(super) async fn spawn(
+        self: &Rc<Self>,
+        serve: impl AsyncFnOnce(Rc<Self>, ConnectionSlot) + 'static,
+    ) {
         let Some(permit) = ConnectionPermit::try_acquire(self) else {
             return;
         };

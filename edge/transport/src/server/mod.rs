@@ -7,6 +7,8 @@ mod accept;
 mod close_frame;
 mod coalesced_stream;
 mod connection;
+mod dynamic_accept;
+mod dynamic_ports;
 mod half_close;
 mod handler;
 mod http1;
@@ -22,13 +24,17 @@ mod tests;
 mod tunnel;
 mod websocket;
 
-pub(crate) use self::accept::{Listeners, run};
 pub use self::{
     accept::{Balancers, serve_connection},
     connection::ClientBody,
+    dynamic_ports::{DynamicPort, DynamicPorts, PortSockets},
     handler::{ConnectionInfo, GatewayPort, Handler, Reply},
     limits::{Http2Limits, Limits},
     rejection::Rejection,
     slots::ConnectionSlot,
     websocket::websocket_accept,
+};
+pub(crate) use self::{
+    accept::{Listeners, run},
+    dynamic_accept::WorkerPorts,
 };

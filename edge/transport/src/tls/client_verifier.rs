@@ -23,6 +23,8 @@ pub struct ClientVerifier {
     authorities: Option<Arc<dyn ClientCertVerifier>>,
     pinned: Arc<PinnedCertificates>,
     algorithms: WebPkiSupportedAlgorithms,
+    /// Whether every client is accepted. One with an invalid certificate counts as one without any.
+    pub(super) ignores_invalid: bool,
 }
 
 impl ClientVerifier {
@@ -35,6 +37,7 @@ impl ClientVerifier {
         Self {
             authorities,
             pinned,
+            ignores_invalid: false,
             algorithms: aws_lc_rs::default_provider().signature_verification_algorithms,
         }
     }
@@ -67,7 +70,8 @@ impl ClientVerifier {
 impl ClientCertVerifier for ClientVerifier {
     fn client_auth_mandatory(&self) -> bool {
         let authorities = self.authorities.as_ref();
-        authorities.is_some_and(|authorities| authorities.client_auth_mandatory())
+        !self.ignores_invalid
+            && authorities.is_some_and(|authorities| authorities.client_auth_mandatory())
     }
 
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
@@ -83,6 +87,9 @@ impl ClientCertVerifier for ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
+        if self.ignores_invalid {
+            return Ok(ClientCertVerified::assertion());
+        }
         if !self.is_pinned(certificate) {
             return self.verify_issuer(certificate, intermediates, now);
         }

@@ -5,6 +5,7 @@ mod certificate_resolver;
 mod client_verifier;
 mod managed;
 mod pinned;
+mod port;
 mod tls_info;
 
 pub use self::{
@@ -12,5 +13,6 @@ pub use self::{
     client_verifier::ClientVerifier,
     managed::{HostEntries, HostEntry, ManagedCertificates},
     pinned::PinnedCertificates,
+    port::{ClientAuth, ClientAuthError, ListenerCertificates, PortTls},
     tls_info::{TlsInfo, ssl},
 };

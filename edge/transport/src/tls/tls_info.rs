@@ -42,6 +42,7 @@ impl TlsInfo {
             .filter(|verifier| !certificates.is_empty() && !verifier.is_issued(certificates));
         let mut certificates = certificates.iter().map(|der| Bytes::copy_from_slice(der));
         let (client_certificates, pinned_certificate) = match pinning {
+            Some(verifier) if verifier.ignores_invalid => (Vec::new(), None),
             Some(_) => (Vec::new(), certificates.next()),
             None => (certificates.collect(), None),
         };

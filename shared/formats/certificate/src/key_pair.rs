@@ -51,9 +51,7 @@ impl KeyPair {
     /// # Errors
     /// One is invalid, or they do not match.
     pub fn parse(chain: &str, key: &str) -> Result<Self, KeyPairError> {
-        let chain: Result<Vec<_>, _> =
-            CertificateDer::pem_slice_iter(trim_lines(chain).as_bytes()).collect();
-        let chain = chain.map_err(|_malformed| KeyPairError::Chain)?;
+        let chain = parse_bundle(chain)?;
         let (names, validity) = chain
             .first()
             .and_then(|leaf| describe(leaf))
@@ -90,6 +88,15 @@ impl KeyPair {
             .collect()
     }
 
+    /// Returns both, as a client presents them.
+    #[must_use]
+    pub fn identity(&self) -> tidegate_keystore::Identity {
+        tidegate_keystore::Identity {
+            chain: self.certified.cert.clone(),
+            key: self.key.secret_der().to_vec(),
+        }
+    }
+
     /// Returns the key alone, in PEM.
     #[must_use]
     pub fn key_pem(&self) -> String {
@@ -106,6 +113,16 @@ impl KeyPair {
 #[must_use]
 pub fn names_and_validity(chain: &str) -> Option<(Vec<String>, Validity)> {
     describe(&CertificateDer::from_pem_slice(chain.as_bytes()).ok()?)
+}
+
+/// Parses the certificates of a PEM document that a user has written, and ignores whatever else it contains.
+///
+/// # Errors
+/// A block is malformed.
+pub fn parse_bundle(text: &str) -> Result<Vec<CertificateDer<'static>>, KeyPairError> {
+    let all: Result<Vec<_>, _> =
+        CertificateDer::pem_slice_iter(trim_lines(text).as_bytes()).collect();
+    all.map_err(|_malformed| KeyPairError::Chain)
 }
 
 /// The parser would skip a block that is indented, is on one line, or follows a byte order mark.

@@ -8,4 +8,4 @@ mod key_pair;
 mod tests;
 
 pub use chain::{CLOCK_SKEW_MS, Chain, ChainProblem, certificates};
-pub use key_pair::{KeyPair, KeyPairError, names_and_validity, pem};
+pub use key_pair::{KeyPair, KeyPairError, names_and_validity, parse_bundle, pem};
