@@ -6,8 +6,8 @@ use prometheus_client::registry::Registry;
 use tidegate_edge_core::{
     compile::ObjectRejection,
     data_plane::{
-        BoundListener, DataPlane, ListenerSettings, Listeners, ServingFault, StagedConfig,
-        StartContext, StartError, TrafficTotals,
+        BoundListener, DataPlane, ListenerSettings, Listeners, RoutingConfig, RoutingRejection,
+        ServingFault, StagedConfig, StartContext, StartError, TrafficTotals,
     },
     node::{NodeInfo, SERVER_IDS},
     tls::{ListenerTls, TlsProfile},
@@ -213,6 +213,15 @@ impl StagedConfig for StagedHttp {
         let compilation = compile_changes(snapshot, ids, previous, node);
         self.compiled = Some(Arc::new(compilation.snapshot));
         compilation.rejected
+    }
+
+    fn compile_routes(
+        &mut self,
+        routing: &RoutingConfig,
+        node: &NodeInfo,
+    ) -> Vec<RoutingRejection> {
+        let compiled = self.compiled.as_mut().map(Arc::make_mut);
+        compiled.map_or_else(Vec::new, |it| it.compile_routes(routing, node))
     }
 
     fn serves(&self, id: &str) -> bool {

@@ -30,15 +30,30 @@ const TEXT: HeaderValue = HeaderValue::from_static("text/plain");
 /// Response body for a path that matches no API.
 pub(crate) const NO_CONTEXT_PATH: &str = "No context-path matches the request URI.";
 
-/// Returns the response for a path that matches no API. gRPC clients get a gRPC status and no body.
+/// Returns the response for a path that matches no API.
 pub(crate) fn no_context_path(request: &Headers) -> message::Response {
-    let mut response = message::Response::new(StatusCode::NOT_FOUND, Body::full(NO_CONTEXT_PATH));
+    unrouted(
+        request,
+        StatusCode::NOT_FOUND,
+        Code::NotFound,
+        NO_CONTEXT_PATH,
+    )
+}
+
+/// Returns the response to a request that reaches no API. gRPC clients get `code` and no body.
+pub(crate) fn unrouted(
+    request: &Headers,
+    status: StatusCode,
+    code: Code,
+    text: &'static str,
+) -> message::Response {
+    let mut response = message::Response::new(status, Body::full(text));
     response.headers.set(CONTENT_TYPE, TEXT);
     if let Some(grpc) = request
         .find(&CONTENT_TYPE)
         .and_then(GrpcProtocol::from_content_type)
     {
-        grpc.rewrite(&mut response, Code::NotFound, NO_CONTEXT_PATH);
+        grpc.rewrite(&mut response, code, text);
     }
     response
 }

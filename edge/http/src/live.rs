@@ -67,7 +67,9 @@ impl WatchSource for LiveConfig {
     }
 
     fn discovered(&self) -> Vec<DiscoveredGroup> {
-        collect_groups(self, DiscoveredGroup::of)
+        let mut groups = collect_groups(self, DiscoveredGroup::of);
+        groups.extend(self.load().iter().flat_map(|it| it.rule_groups(None)));
+        groups
     }
 
     fn checked(&self) -> Vec<CheckedEndpoint> {
@@ -91,7 +93,8 @@ impl WatchSource for LiveConfig {
 
     fn changes(&self, before: &dyn Any, after: &dyn Any) -> Option<WatchChanges> {
         let after: &CompiledSnapshot = after.downcast_ref()?;
-        let [removed, added] = after.watched_changes(before.downcast_ref()?).map(|apis| {
+        let before: &CompiledSnapshot = before.downcast_ref()?;
+        let [mut removed, mut added] = after.watched_changes(before).map(|apis| {
             let mut watched = Watched::default();
             for served in apis {
                 let id = served.api.id.as_str();
@@ -102,6 +105,8 @@ impl WatchSource for LiveConfig {
             }
             watched
         });
+        removed.discovered.extend(before.rule_groups(Some(after)));
+        added.discovered.extend(after.rule_groups(Some(before)));
         Some(WatchChanges { removed, added })
     }
 

@@ -14,7 +14,7 @@ use tidegate_edge_messages::MessageApi;
 use tidegate_expression::Text;
 use tidegate_model::{
     ApiId, ApiObject,
-    api::{Api, ApiKind, HttpListener, Listener},
+    api::{Api, ApiKind, HttpListener, Listener, RouteListener},
 };
 use tidegate_policy::ApiInfo;
 
@@ -53,6 +53,8 @@ pub struct CompiledApi {
     pub stale_properties: Box<[Text]>,
     /// The hosts and paths it serves.
     pub acceptors: Box<[Acceptor]>,
+    /// The namespaces whose Routes may name it.
+    pub(crate) consent: Option<RouteListener>,
     /// Its plans.
     pub security: SecurityChain,
     /// Its push plans, if it has a webhook entrypoint.
@@ -81,11 +83,19 @@ pub struct CompiledApi {
 }
 
 impl CompiledApi {
+    /// Whether the Routes of a namespace in the cluster `tag` may name it.
+    pub(crate) fn consents_to(&self, tag: &str, namespace: &str) -> bool {
+        self.consent
+            .as_ref()
+            .is_some_and(|it| it.allows(tag, namespace))
+    }
+
     /// Whether it needs an HTTP server, and `listens` is false for all that it is bound to.
     pub(crate) fn lacks_server(&self, listens: impl Fn(&str) -> bool) -> bool {
         let is_reachable =
             |it: &Acceptor| it.servers.is_empty() || it.servers.iter().any(|id| listens(id));
         self.push_plans.is_empty()
+            && self.consent.is_none()
             && !self.acceptors.is_empty()
             && !self.acceptors.iter().any(is_reachable)
     }
@@ -111,6 +121,7 @@ impl CompiledApi {
             info: _,
             stale_properties: _,
             acceptors: _,
+            consent: _,
             push_plans: _,
             is_passthrough: _,
             // The fast path checks this itself, because only some edges export spans.
@@ -170,21 +181,21 @@ fn compile_decrypted(
     trace: Option<&Arc<Recorder>>,
 ) -> Result<Option<CompiledApi>, ApiRejection> {
     let (mut acceptors, has_webhook) = (acceptors(api, node), api.webhook().is_some());
-    if api.kind == ApiKind::Native || (acceptors.is_empty() && !has_webhook) {
+    let mut consent = api.route_listener().cloned();
+    if api.kind == ApiKind::Native || (acceptors.is_empty() && consent.is_none() && !has_webhook) {
         return Ok(None);
     }
     let ctx = ApiContext::new(object, api, node, shared, trace);
     let info = ctx.metadata()?;
     let mode = flow_mode(api.flow_execution.mode);
-    let push_plans = if has_webhook {
-        ctx.push_plans(mode)?
-    } else {
-        Box::default()
+    let push_plans = match has_webhook {
+        true => ctx.push_plans(mode)?,
+        false => Box::default(),
     };
     if !ctx.has_served_plan() {
-        acceptors = Box::default();
+        (acceptors, consent) = (Box::default(), None);
     }
-    if acceptors.is_empty() && push_plans.is_empty() {
+    if acceptors.is_empty() && consent.is_none() && push_plans.is_empty() {
         return Ok(None);
     }
     let plans = ctx.plans(mode)?;
@@ -201,16 +212,15 @@ fn compile_decrypted(
         let existing = previous.map(|previous| &previous.backend.endpoints);
         let built = endpoint::build(&object.id, api, node, ctx.scope(), rand::random(), existing);
         let endpoints = built.map_err(|error| rejection(error.path(), &error))?;
-        (
-            ApiProtocol::compile(api, &endpoints, &plans, ctx.scope())?,
-            endpoints,
-        )
+        let protocol = ApiProtocol::compile(api, &endpoints, &plans, ctx.scope())?;
+        (protocol, endpoints)
     };
     let mut api = CompiledApi {
         id: object.id.clone(),
         stale_properties: ctx.dynamic_property_keys(),
         protocol,
         acceptors,
+        consent,
         tracing: ApiTracing::of(api, Arc::clone(&analytics.credentials)),
         security: SecurityChain::new(plans).with_recorder(trace.cloned()),
         push_plans,
@@ -245,7 +255,9 @@ pub(super) fn compile_unavailable(
         acceptors(&api, node),
         ApiContext::new(object, &api, node, shared, None),
     );
-    if api.kind == ApiKind::Native || acceptors.is_empty() || !ctx.has_served_plan() {
+    let consent = api.route_listener().cloned();
+    let is_reachable = !acceptors.is_empty() || consent.is_some();
+    if api.kind == ApiKind::Native || !is_reachable || !ctx.has_served_plan() {
         return None;
     }
     Some(CompiledApi {
@@ -253,6 +265,7 @@ pub(super) fn compile_unavailable(
         info: ctx.metadata().ok()?,
         stale_properties: Box::default(),
         acceptors,
+        consent,
         tracing: ApiTracing::of(&api, Arc::default()),
         security: SecurityChain::new(Vec::new()),
         push_plans: Box::default(),

@@ -9,7 +9,7 @@ use tidegate_edge_core::{compile::SharedResources, node::NodeInfo};
 use tidegate_model::ConfigSnapshot;
 
 use super::{
-    Compilation, CompiledSnapshot, incremental::compile_apis, routes::RouteChanges,
+    Compilation, CompiledSnapshot, ServedApi, incremental::compile_apis, routes::RouteChanges,
     snapshot::replace,
 };
 
@@ -25,36 +25,45 @@ pub(crate) fn compile_changes(
     let shared = SharedResources::read(snapshot, Some(&previous.shared), node, &mut rejected);
     let compiled = compile_apis(snapshot, Some(previous), node, &shared, &mut rejected);
     let compiled: HashMap<_, _> = compiled.iter().map(|it| (it.api.id.as_str(), it)).collect();
-    let (mut apis, mut background) = (previous.apis.clone(), previous.background.clone());
-    let mut routes = RouteChanges::default();
-    let mut generation = Arc::clone(&previous.generation);
-    for id in ids {
-        let new = compiled.get(id.as_str()).copied();
-        let (position, old) = replace(&mut apis, id, new);
-        background.replace(id, new);
-        if old.as_ref().is_some_and(|it| !it.is_unavailable)
-            && new.is_none_or(|it| it.is_unavailable)
-        {
-            generation = Arc::default();
-        }
-        routes.record(position, old, new.cloned());
-    }
-    let routes = routes.apply(&previous.routes, &apis);
-    rejected.extend_from_slice(&routes.conflicts);
-    let snapshot = CompiledSnapshot {
+    let mut snapshot = CompiledSnapshot {
         epoch: snapshot.epoch,
         revision: snapshot.revision,
         root: snapshot.root,
         environment: snapshot.environment.clone(),
-        apis,
-        generation,
-        background,
-        routes,
+        apis: previous.apis.clone(),
+        generation: Arc::clone(&previous.generation),
+        background: previous.background.clone(),
+        routes: Arc::clone(&previous.routes),
+        gateways: previous.gateways.clone(),
         hasher: Arc::clone(&previous.hasher),
         pepper_digest: previous.pepper_digest,
         shared,
     };
+    let ids = ids.iter().map(String::as_str);
+    snapshot.replace_apis(ids.map(|id| (id, compiled.get(id).copied())));
+    rejected.extend_from_slice(&snapshot.routes.conflicts);
     Compilation { snapshot, rejected }
+}
+
+impl CompiledSnapshot {
+    /// Sets or removes APIs by their IDs, and updates the routers, whose targets are positions of APIs.
+    pub(super) fn replace_apis<'a>(
+        &mut self,
+        changes: impl IntoIterator<Item = (&'a str, Option<&'a Arc<ServedApi>>)>,
+    ) {
+        let mut routes = RouteChanges::default();
+        for (id, new) in changes {
+            let (position, old) = replace(&mut self.apis, id, new);
+            self.background.replace(id, new);
+            if old.as_ref().is_some_and(|it| !it.is_unavailable)
+                && new.is_none_or(|it| it.is_unavailable)
+            {
+                self.generation = Arc::default();
+            }
+            routes.record(position, old, new.cloned());
+        }
+        self.routes = routes.apply(&self.routes, &self.apis);
+    }
 }
 
 #[cfg(test)]

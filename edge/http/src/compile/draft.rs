@@ -72,6 +72,7 @@ pub(crate) fn compile_draft(
         apis,
         generation: Arc::default(),
         routes,
+        gateways: None,
         hasher: Arc::clone(&active.hasher),
         pepper_digest: active.pepper_digest,
         shared,

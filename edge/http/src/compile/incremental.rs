@@ -62,6 +62,7 @@ pub fn compile(
 ) -> Compilation {
     let pepper = snapshot.api_key_pepper.expose();
     let pepper_digest = sha256(pepper);
+    let gateways = previous.and_then(|previous| previous.gateways.clone());
     // The hasher of API keys depends on the pepper.
     let previous = previous.filter(|previous| previous.pepper_digest == pepper_digest);
     let mut rejected = Vec::new();
@@ -92,6 +93,7 @@ pub fn compile(
         apis,
         generation: Arc::default(),
         routes,
+        gateways,
         hasher,
         pepper_digest,
         shared,

@@ -9,12 +9,14 @@ mod backend;
 mod changes;
 mod chunked_list;
 mod draft;
+pub(crate) mod gateways;
 mod incremental;
 mod llm;
 mod mcp;
 mod protected_resource;
 mod protocol;
 mod routes;
+pub(crate) mod rule;
 #[cfg(test)]
 mod shared_tests;
 mod snapshot;

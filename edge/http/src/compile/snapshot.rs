@@ -10,14 +10,14 @@ use tidegate_edge_core::{
 use tidegate_model::{ApiObject, Epoch, Revision, SubscriptionObject};
 use tidegate_policy::ApiInfo;
 
-use super::{api::CompiledApi, chunked_list::ChunkedList, routes::Routes};
+use super::{api::CompiledApi, chunked_list::ChunkedList, gateways::Gateways, routes::Routes};
 use crate::routing::Routers;
 
 /// APIs, sorted by ID.
 pub(super) type ApiList = ChunkedList<Arc<ServedApi>>;
 
 /// One configuration, ready to serve. Immutable; shared by all workers.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct CompiledSnapshot {
     /// Epoch of the view.
     pub epoch: Epoch,
@@ -33,6 +33,8 @@ pub struct CompiledSnapshot {
     pub(super) generation: Arc<()>,
     pub(super) background: BackgroundApis,
     pub(super) routes: Arc<Routes>,
+    /// `None` without Gateways and Routes.
+    pub(super) gateways: Option<Arc<Gateways>>,
     pub(super) hasher: Arc<ApiKeyHasher>,
     pub(super) pepper_digest: [u8; 32],
     pub(crate) shared: SharedResources,

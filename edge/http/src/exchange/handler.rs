@@ -2,12 +2,12 @@
 
 use std::{panic::AssertUnwindSafe, pin::pin, rc::Rc};
 
-use futures::FutureExt as _;
+use futures::{FutureExt as _, future::LocalBoxFuture};
 use http::Method;
 use tidegate_edge_core::analytics::Dimensions;
 use tidegate_edge_transport::{
     message::{Request, RequestParts, Response},
-    server::{ConnectionInfo, Handler, Rejection, Reply},
+    server::{ConnectionInfo, GatewayPort, Handler, Rejection, Reply},
 };
 use tidegate_policy::budget::{Budgets, Shed};
 
@@ -18,6 +18,7 @@ use super::{
     ending::Observers,
     fast_path::FastPath,
     gateway::{Arrival, Gateway},
+    gateway_request::{self, Matched},
     https_redirect,
     llm::Llm,
     mcp::{self, Mcp},
@@ -87,6 +88,9 @@ impl Gateway {
         connection: &Rc<ConnectionInfo>,
         mut trace: impl TraceSink,
     ) -> Reply {
+        if let Some(port) = &connection.gateway {
+            return self.serve_by_rule(request, connection, port).await;
+        }
         let forwarding = &self.context.settings.forwarding;
         if let Some(port) = self.context.settings.https_redirect_port
             && let Some(response) =
@@ -141,6 +145,52 @@ impl Gateway {
             *slot = Some(in_flight.pipeline().take_trace());
         }
         permits.hold_for(in_flight.finish(is_head))
+    }
+
+    /// Handles a request on a port of a Gateway. It is boxed and not inlined, to keep the future and the stack frame of other
+    /// requests small.
+    #[inline(never)]
+    fn serve_by_rule<'a>(
+        &'a self,
+        mut request: Request,
+        connection: &'a ConnectionInfo,
+        port: &'a GatewayPort,
+    ) -> LocalBoxFuture<'a, Reply> {
+        Box::pin(async move {
+            let snapshot = self.current();
+            let matched = match Matched::find(self, &snapshot, &request.parts, connection, port) {
+                Ok(matched) => matched,
+                Err(reason) => {
+                    let response = gateway_request::unmatched(reason, &request.parts);
+                    return self.unrouted(response, &request.parts, connection);
+                }
+            };
+            let (route, protocol) = (&matched.route, matched.protocol());
+            let forwarding = &self.context.settings.forwarding;
+            forwarding.remove_console_cookies(&mut request.parts.headers, route.info);
+            let shares = &route.services(&self.services).shares;
+            let admitted = admission::admit(shares, &mut request, connection);
+            let is_head = request.parts.method == Method::HEAD;
+            let mut in_flight =
+                InFlight::begin(self, &snapshot, route, protocol, request, connection);
+            in_flight.pipeline().set_rule(matched.rule);
+            let permits = match admitted {
+                Ok(permits) => permits,
+                Err(shed) => {
+                    in_flight.pipeline().shed(shed).await;
+                    return in_flight.finish(is_head);
+                }
+            };
+            in_flight.pipeline().start_spans(connection);
+            let result = {
+                let running = pin!(in_flight.pipeline().run());
+                AssertUnwindSafe(running).catch_unwind().await
+            };
+            if result.is_err() {
+                in_flight.pipeline().handle_panic();
+            }
+            permits.hold_for(in_flight.finish(is_head))
+        })
     }
 
     /// Handles one request and reads its response, until `deadline`. Returns `None` if no API

@@ -17,6 +17,7 @@ mod ending;
 mod failures;
 mod fast_path;
 mod gateway;
+mod gateway_request;
 mod handler;
 mod https_redirect;
 mod json_response;

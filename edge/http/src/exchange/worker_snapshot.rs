@@ -131,7 +131,7 @@ impl WorkerSnapshot {
         self.route_at(found.target as usize, found.context_path)
     }
 
-    /// Returns the route to an API for a webhook, which has no context path.
+    /// Returns the route to an API for a webhook or the rule of a Route, which have no context path.
     pub(super) fn route_to(&self, api: &str) -> Option<Route<'_>> {
         self.route_at(self.snapshot.as_ref()?.position(api)?, "/")
     }

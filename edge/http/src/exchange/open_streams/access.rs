@@ -10,7 +10,10 @@ use tidegate_expression::Text;
 use tidegate_model::SubscriptionObject;
 use tidegate_policy::{ApiInfo, Exchange};
 
-use crate::compile::{CompiledSnapshot, ServedApi};
+use crate::compile::{
+    CompiledSnapshot, ServedApi,
+    gateways::{CompiledRule, RouteInfo, RuleApi},
+};
 
 /// The plan and the credential of an open stream. It keeps no configuration alive.
 #[derive(Debug)]
@@ -19,6 +22,8 @@ pub(in crate::exchange) struct Access {
     plan: Text,
     security: Discriminant<Security>,
     credential: Credential,
+    /// The Route that needs the API's consent.
+    route: Option<Arc<RouteInfo>>,
 }
 
 #[derive(Debug)]
@@ -38,6 +43,7 @@ impl Access {
             plan: plan.info.id.clone(),
             security: discriminant(&plan.security),
             credential: Credential::None,
+            route: None,
         }
     }
 
@@ -63,6 +69,13 @@ impl Access {
         }
     }
 
+    /// Makes it depend on the API's consent, if the request has matched a `rule` that names the API.
+    pub(in crate::exchange) fn through(mut self, rule: Option<&CompiledRule>) -> Self {
+        let rule = rule.filter(|rule| rule.api != RuleApi::Keyless);
+        self.route = rule.map(|rule| Arc::clone(&rule.route));
+        self
+    }
+
     /// Whether `snapshot` grants it at the Unix time `now_ms`.
     pub(super) fn is_granted(&self, snapshot: &CompiledSnapshot, now_ms: u64) -> bool {
         let Some(ServedApi {
@@ -74,7 +87,9 @@ impl Access {
         let is_own = |plan: &CompiledPlan| {
             plan.info.id == self.plan && discriminant(&plan.security) == self.security
         };
+        let route = self.route.as_deref();
         api.security.plans().iter().any(is_own)
+            && route.is_none_or(|it| api.consents_to(&it.tag, &it.namespace))
             && match &self.credential {
                 Credential::None => true,
                 Credential::Key(hash) => subscriptions

@@ -1,4 +1,4 @@
-//! Ends uploads, responses and tunnels whose key, subscription, plan or API has been withdrawn.
+//! Ends uploads, responses and tunnels whose key, subscription, plan, API or consent has been withdrawn.
 
 mod access;
 mod registry;

@@ -13,7 +13,8 @@ impl RequestPipeline<'_> {
     /// Returns what has admitted the request; `None` without a plan, or if the protocol ends its streams itself.
     pub(super) fn access(&self) -> Option<Access> {
         let plan = self.plan.filter(|_| !self.protocol.watches_access())?;
-        Some(Access::of(self.transfer.route.served, plan, &self.exchange))
+        let access = Access::of(self.transfer.route.served, plan, &self.exchange);
+        Some(access.through(self.rule))
     }
 
     /// Returns its access, if the request may wait long for its endpoint.

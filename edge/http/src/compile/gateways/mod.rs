@@ -1,0 +1,17 @@
+//! Gateways with their Routes: Gateway, port, listener, host, and then the matches of that host by path.
+
+mod gateway;
+mod groups;
+mod host_index;
+mod keyless;
+mod matcher;
+mod port;
+mod route;
+mod set;
+
+pub(crate) use self::{
+    matcher::MatchInput,
+    port::Unmatched,
+    route::{CompiledRule, RouteInfo, RuleApi},
+    set::Gateways,
+};

@@ -1,0 +1,120 @@
+//! Finds the rule, the API and the backend for a request on a port of a Gateway.
+
+use std::borrow::Cow;
+
+use http::{StatusCode, header::HOST};
+use tidegate_edge_transport::{
+    grpc::Code,
+    message::{RequestParts, Response},
+    server::{ConnectionInfo, GatewayPort},
+};
+use tidegate_model::validate::without_port;
+
+use super::{
+    gateway::Gateway,
+    protocol::AnyProtocol,
+    routed::{Denied, Routed},
+    worker_snapshot::{Route, WorkerSnapshot},
+};
+use crate::{
+    compile::{
+        gateways::{CompiledRule, MatchInput, RuleApi, Unmatched},
+        rule::Choice,
+    },
+    error_response,
+};
+
+/// What serves a request.
+pub(super) struct Matched<'s> {
+    pub(super) route: Route<'s>,
+    pub(super) rule: &'s CompiledRule,
+    /// `None` if the rule's API is not served or does not consent. The route is then that of the keyless API.
+    choice: Option<&'s Choice>,
+    prefix_len: usize,
+    port: u16,
+}
+
+impl<'s> Matched<'s> {
+    /// The API and its consent are looked up each time, so that a deployment takes effect without a change of Routes.
+    pub(super) fn find(
+        worker: &Gateway,
+        view: &'s WorkerSnapshot,
+        request: &RequestParts,
+        connection: &ConnectionInfo,
+        port: &GatewayPort,
+    ) -> Result<Self, Unmatched> {
+        let snapshot = view.snapshot().ok_or(Unmatched::NotFound)?;
+        let gateway = snapshot.gateway(&port.gateway).ok_or(Unmatched::NotFound)?;
+        let rules = gateway.port(port.port).ok_or(Unmatched::NotFound)?;
+        let host = host_name(request.headers.find_text(&HOST));
+        let tls = connection.tls.as_ref();
+        let server_name = tls.map(|tls| host_name(tls.shared.server_name.as_deref()));
+        let input = MatchInput::new(request, &host, request.uri.path());
+        let (rule, prefix_len) = rules.select(&input, server_name.as_deref(), snapshot)?;
+
+        let keyless = || view.route_to(gateway.keyless_id());
+        let permitted = match &rule.api {
+            RuleApi::Keyless => keyless(),
+            RuleApi::Named(id) => view.route_to(id.as_str()).filter(|it| {
+                it.served
+                    .api
+                    .consents_to(&rule.route.tag, &rule.route.namespace)
+            }),
+            RuleApi::Unresolved => None,
+        };
+        let (route, choice) = match permitted {
+            Some(mut route) => {
+                let choice = worker.random(|random| rule.action.choose(random));
+                route.backend = choice.backend();
+                (route, Some(choice))
+            }
+            None => (keyless().ok_or(Unmatched::NotFound)?, None),
+        };
+        Ok(Self {
+            route,
+            rule,
+            choice,
+            prefix_len,
+            port: port.port,
+        })
+    }
+
+    pub(super) fn protocol(&self) -> Box<AnyProtocol<'_>> {
+        let action = &self.rule.action;
+        match self.choice {
+            Some(choice) => Box::new(Routed::new(action, choice, self.prefix_len, self.port)),
+            None => Box::new(Denied::new(action)),
+        }
+    }
+}
+
+/// Returns the response to a request that no rule serves.
+pub(super) fn unmatched(reason: Unmatched, request: &RequestParts) -> Box<Response> {
+    let (status, code, text) = match reason {
+        Unmatched::NotFound => (
+            StatusCode::NOT_FOUND,
+            Code::Unimplemented,
+            "No route matches the request.",
+        ),
+        Unmatched::Misdirected => (
+            StatusCode::MISDIRECTED_REQUEST,
+            Code::Unavailable,
+            "The connection was opened for another host.",
+        ),
+    };
+    Box::new(error_response::unrouted(
+        &request.headers,
+        status,
+        code,
+        text,
+    ))
+}
+
+/// Returns a host in lower case, without its port and its final dot.
+fn host_name(host: Option<&str>) -> Cow<'_, str> {
+    let name = without_port(host.unwrap_or_default()).trim_end_matches('.');
+    match name.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        true => Cow::Owned(name.to_ascii_lowercase()),
+        false => Cow::Borrowed(name),
+    }
+}
