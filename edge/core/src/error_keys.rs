@@ -44,6 +44,13 @@ pub const UPSTREAM_ABORTED: &str = "UPSTREAM_ABORTED_DURING_RESPONSE";
 /// The endpoint closed its WebSocket with the code of a server error.
 pub const WEBSOCKET_SERVER_ERROR: &str = "WEBSOCKET_SERVER_ERROR";
 
+// Routes
+
+/// The rule of a route, or the backend that was chosen for the request, is invalid. The route's status has the cause. Status: 500.
+pub const ROUTE_RULE_INVALID: &str = "ROUTE_RULE_INVALID";
+/// The API that a rule names does not run on this edge, or does not allow the route's namespace. Status: 500.
+pub const ROUTE_API_UNAVAILABLE: &str = "ROUTE_API_UNAVAILABLE";
+
 // LLM and MCP APIs
 
 /// An LLM API does not serve this method and path. Status: 404.

@@ -7,6 +7,7 @@ use tidegate_edge_transport::upstream::UpstreamPools;
 use super::{CompiledGroup, DiscoveryHandle, DiscoveryReport, EndpointFactory, SliceWatches, run};
 
 /// A group whose endpoints are discovered.
+#[derive(Clone)]
 pub struct DiscoveredGroup {
     pub(crate) api: String,
     pub(crate) group: String,
@@ -23,6 +24,12 @@ impl DiscoveredGroup {
             group: group.name().to_owned(),
             discovery,
         })
+    }
+
+    /// Returns a number that all handles of this group share, and that no other live group has.
+    #[must_use]
+    pub fn identity(&self) -> usize {
+        Arc::as_ptr(&self.discovery).cast::<()>() as usize
     }
 
     /// Polls the source of the group on the current local runtime until that shuts down, over connections of its own.

@@ -4,7 +4,7 @@ use std::{
     collections::HashSet,
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
 };
 
@@ -80,6 +80,7 @@ pub struct Discovery<B: EndpointFactory> {
     responses: AtomicU64,
     failures: AtomicU64,
     warmed: SetOnce<()>,
+    is_stopped: AtomicBool,
 }
 
 /// The current endpoints, as requests see them.
@@ -131,6 +132,20 @@ impl<B: EndpointFactory> Discovery<B> {
         previous: Option<&Self>,
     ) -> Result<Self, BuildError> {
         let configuration = source::evaluate(service, service_path, scope)?;
+        Self::new(configuration, service_path, factory, spec, previous)
+    }
+
+    /// As [`Discovery::compile`], but takes all text of `configuration` literally.
+    ///
+    /// # Errors
+    /// The configuration cannot be used on this edge.
+    pub fn new(
+        configuration: DiscoveryConfiguration,
+        service_path: &str,
+        factory: impl FnOnce(&DiscoveryConfiguration) -> Result<B, BuildError>,
+        spec: GroupSpec<B::Endpoint>,
+        previous: Option<&Self>,
+    ) -> Result<Self, BuildError> {
         let source = source::compile(&configuration.source, service_path, &spec.token_rule)?;
         let factory = factory(&configuration)?;
         let previous =
@@ -151,6 +166,7 @@ impl<B: EndpointFactory> Discovery<B> {
             responses: count(|discovery| &discovery.responses),
             failures: count(|discovery| &discovery.failures),
             warmed: SetOnce::new(),
+            is_stopped: AtomicBool::new(false),
             configuration,
             source,
             factory,
@@ -178,6 +194,11 @@ impl<B: EndpointFactory> Discovery<B> {
     fn end_warming(&self) {
         // Only the first call has an effect.
         let _ = self.warmed.set(());
+    }
+
+    /// Whether its task has stopped, so that its endpoints may be out of date.
+    pub fn is_stopped(&self) -> bool {
+        self.is_stopped.load(Ordering::Relaxed)
     }
 
     /// Returns the current endpoints.
@@ -246,6 +267,7 @@ impl<B: EndpointFactory> Discovery<B> {
     /// Replaces the discovered endpoints and marks the group as current. Only one task may call this.
     pub fn publish(&self, instances: Vec<Instance>) -> Change {
         let change = self.replace(instances);
+        self.is_stopped.store(false, Ordering::Relaxed);
         self.responses.fetch_add(1, Ordering::Release);
         *self.progress.lock() = SourceHealth {
             status: DiscoveryStatus::Current,
@@ -281,6 +303,9 @@ pub(crate) trait DiscoveryHandle: Send + Sync {
     /// Records a failed query; the endpoints stay.
     fn record_failure(&self, cause: String);
 
+    /// Records that its task has stopped.
+    fn record_stop(&self);
+
     /// Returns the report for the group called `group`.
     fn report(&self, api: String, group: String) -> DiscoveryReport;
 }
@@ -300,6 +325,10 @@ impl<B: EndpointFactory> DiscoveryHandle for Discovery<B> {
 
     fn publish(&self, instances: Vec<Instance>) -> Change {
         Self::publish(self, instances)
+    }
+
+    fn record_stop(&self) {
+        self.is_stopped.store(true, Ordering::Relaxed);
     }
 
     fn record_failure(&self, cause: String) {

@@ -280,7 +280,7 @@ fn spawn_discovery(found: DiscoveredGroup, shared: &Shared, stop: CancellationTo
         };
         tokio::select! {
             () = discovery::run(Arc::clone(&discovery), api, group, provider, changed) => {}
-            () = stopped => {}
+            () = stopped => discovery.record_stop(),
         }
     });
 }

@@ -22,10 +22,29 @@ pub struct Backend {
     pub failover: Option<Failover>,
     /// Its CORS rules, if any.
     pub cors: Option<Cors>,
-    /// How long its endpoints may take over all attempts, in addition to the edge's request timeout.
-    pub extra_timeout: Option<Duration>,
+    /// Its request timeout, unless that is the edge's.
+    pub(crate) timeout: Option<RequestTimeout>,
     /// The longest read timeout of its endpoints.
     pub read_timeout: Duration,
+}
+
+/// How the time from a request's arrival to its response head differs from the edge's limit.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum RequestTimeout {
+    /// The endpoints may take this long over all attempts, in addition.
+    Extended(Duration),
+    /// This limit applies instead.
+    Fixed(Duration),
+}
+
+impl RequestTimeout {
+    /// Returns the limit on an edge whose own is `default`.
+    pub(crate) fn limit(self, default: Option<Duration>) -> Option<Duration> {
+        match self {
+            Self::Extended(extra) => Some(default?.saturating_add(extra)),
+            Self::Fixed(limit) => Some(limit),
+        }
+    }
 }
 
 impl Backend {
@@ -35,7 +54,10 @@ impl Backend {
             endpoints,
             failover: Failover::compile(api.failover.as_ref()),
             cors,
-            extra_timeout: api.kind.is_ai().then(|| call_timeout(api, read_timeout)),
+            timeout: api
+                .kind
+                .is_ai()
+                .then(|| RequestTimeout::Extended(call_timeout(api, read_timeout))),
             read_timeout,
         }
     }
@@ -46,13 +68,10 @@ impl Backend {
             endpoints,
             failover,
             cors,
-            extra_timeout,
+            timeout,
             read_timeout: _,
         } = self;
-        !endpoints.needs_exchange()
-            && failover.is_none()
-            && cors.is_none()
-            && extra_timeout.is_none()
+        !endpoints.needs_exchange() && failover.is_none() && cors.is_none() && timeout.is_none()
     }
 }
 

@@ -10,6 +10,8 @@ pub(super) struct Origins {
     is_any: bool,
     names: Box<[String]>,
     patterns: Box<[Pattern]>,
+    /// The text before and after a `*` that stands for labels of a host, in lower case.
+    wildcards: Box<[(String, String)]>,
 }
 
 impl Origins {
@@ -35,7 +37,32 @@ impl Origins {
                 .cloned()
                 .collect(),
             patterns: patterns.collect::<Result<_, _>>()?,
+            wildcards: Box::default(),
         })
+    }
+
+    /// Compiles entries that are literal, except for a `*` in the host.
+    pub(super) fn with_wildcards(entries: &[String]) -> Self {
+        let (mut names, mut wildcards) = (Vec::new(), Vec::new());
+        for entry in entries.iter().map(|entry| entry.to_ascii_lowercase()) {
+            // Browsers omit the default port.
+            let port = if entry.starts_with("https:") {
+                ":443"
+            } else {
+                ":80"
+            };
+            let entry = entry.strip_suffix(port).unwrap_or(&entry);
+            match entry.split_once(ANY) {
+                Some((start, end)) => wildcards.push((start.to_owned(), end.to_owned())),
+                None => names.push(entry.to_owned()),
+            }
+        }
+        Self {
+            is_any: entries.iter().any(|entry| entry == ANY),
+            names: names.into(),
+            patterns: Box::default(),
+            wildcards: wildcards.into(),
+        }
     }
 
     pub(super) fn allow(&self, origin: &str) -> bool {
@@ -48,5 +75,18 @@ impl Origins {
                 .patterns
                 .iter()
                 .any(|pattern| pattern.is_match(origin).unwrap_or(false))
+            || self
+                .wildcards
+                .iter()
+                .any(|(start, end)| has_labels_between(origin, start, end))
     }
+}
+
+fn has_labels_between(origin: &str, start: &str, end: &str) -> bool {
+    let origin = origin.to_ascii_lowercase();
+    let labels = origin
+        .strip_prefix(start)
+        .and_then(|rest| rest.strip_suffix(end));
+    let is_of_host = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
+    labels.is_some_and(|labels| !labels.is_empty() && labels.bytes().all(is_of_host))
 }

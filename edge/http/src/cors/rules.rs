@@ -1,4 +1,4 @@
-//! Compiles the CORS settings of an API, and applies them to requests and responses.
+//! Compiles the CORS settings of an API or a route, and applies them to requests and responses.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -13,7 +13,7 @@ use http::{
 };
 use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
-use tidegate_model::api::Cors as CorsRules;
+use tidegate_model::{api::Cors as CorsRules, gateway::RouteCors};
 use tidegate_policy::{Exchange, Failure, Headers, PlanInfo, SubscriptionInfo};
 
 use super::origins::Origins;
@@ -40,6 +40,8 @@ pub struct Cors {
     max_age: Option<HeaderValue>,
     allow_credentials: bool,
     run_policies: bool,
+    /// Whether it follows the Kubernetes Gateway API.
+    is_of_route: bool,
 }
 
 /// An invalid CORS rule.
@@ -83,6 +85,27 @@ impl Cors {
             max_age: rules.max_age_seconds.map(HeaderValue::from),
             allow_credentials: rules.allow_credentials,
             run_policies: rules.run_policies,
+            is_of_route: false,
+        })
+    }
+
+    /// Compiles the rules of a route. An error has its field path.
+    pub(crate) fn of_route(rules: &RouteCors) -> Result<Self, (String, CorsError)> {
+        let list = |field: &str, names: &[String]| match names.iter().any(|name| name == ANY) {
+            true => Ok(Some(HeaderValue::from_static(ANY))),
+            false => joined(field, names),
+        };
+        Ok(Self {
+            origins: Origins::with_wildcards(&rules.allow_origins),
+            methods: Box::default(),
+            headers: Box::default(),
+            allow_methods: list("allowMethods", &rules.allow_methods)?,
+            allow_headers: list("allowHeaders", &rules.allow_headers)?,
+            expose_headers: list("exposeHeaders", &rules.expose_headers)?,
+            max_age: rules.max_age_seconds.map(HeaderValue::from),
+            allow_credentials: rules.allow_credentials,
+            run_policies: false,
+            is_of_route: true,
         })
     }
 
@@ -112,6 +135,9 @@ impl Cors {
         let origin = request
             .get(ORIGIN)
             .filter(|origin| self.allows_origin(origin));
+        if self.is_of_route {
+            return Ok(self.route_preflight(origin, request));
+        }
         let Some(origin) =
             origin.filter(|_| self.allows_method(request) && self.allows_headers(request))
         else {
@@ -136,6 +162,51 @@ impl Cors {
         Ok(response)
     }
 
+    /// States what an allowed `origin` may do, and leaves the comparison with its request to the browser.
+    fn route_preflight(&self, origin: Option<&HeaderValue>, request: &HeaderMap) -> HeaderMap {
+        let mut response = HeaderMap::new();
+        self.apply(origin.cloned(), &mut response);
+        if origin.is_none() {
+            return response;
+        }
+        for (name, allowed, requested) in [
+            (
+                ACCESS_CONTROL_ALLOW_METHODS,
+                &self.allow_methods,
+                ACCESS_CONTROL_REQUEST_METHOD,
+            ),
+            (
+                ACCESS_CONTROL_ALLOW_HEADERS,
+                &self.allow_headers,
+                ACCESS_CONTROL_REQUEST_HEADERS,
+            ),
+        ] {
+            let Some(allowed) = allowed else { continue };
+            // With credentials, browsers take a `*` literally.
+            if allowed == ANY {
+                for value in request.get_all(requested) {
+                    response.append(&name, value.clone());
+                }
+            } else {
+                response.insert(name, allowed.clone());
+            }
+        }
+        if let Some(seconds) = &self.max_age {
+            response.insert(ACCESS_CONTROL_MAX_AGE, seconds.clone());
+        }
+        response
+    }
+
+    /// Returns the exposed headers. With credentials, the `*` of a route becomes the names in `response`.
+    fn exposed(&self, response: &HeaderMap) -> Option<HeaderValue> {
+        let names = self.expose_headers.as_ref()?;
+        if self.is_of_route && self.allow_credentials && names == ANY {
+            let names = Vec::from_iter(response.keys().map(HeaderName::as_str));
+            return HeaderValue::try_from(names.join(", ")).ok();
+        }
+        Some(names.clone())
+    }
+
     /// Sets the CORS headers of a non-preflight response, replacing the endpoint's.
     pub(crate) fn apply(&self, origin: Option<HeaderValue>, response: &mut HeaderMap) {
         for name in [
@@ -147,8 +218,8 @@ impl Cors {
         }
         if let Some(origin) = origin {
             self.write_origin(response, origin);
-            if let Some(names) = &self.expose_headers {
-                response.insert(ACCESS_CONTROL_EXPOSE_HEADERS, names.clone());
+            if let Some(names) = self.exposed(response) {
+                response.insert(ACCESS_CONTROL_EXPOSE_HEADERS, names);
             }
         }
         vary(response);

@@ -1,6 +1,6 @@
 //! Builds HTTP endpoints from discovered instances.
 
-use std::fmt::Debug;
+use std::{fmt::Debug, net::IpAddr};
 
 use http::{HeaderName, HeaderValue};
 use tidegate_edge_core::{
@@ -34,6 +34,8 @@ pub struct HttpEndpointFactory {
     pub(crate) headers: Box<[(HeaderName, HeaderValue)]>,
     pub(crate) passed: PropagatedHeaders,
     pub(crate) follows_redirects: bool,
+    /// Whether an instance with a host name is omitted.
+    pub(crate) requires_ip: bool,
     pub(crate) check: Option<CheckTemplate>,
 }
 
@@ -59,6 +61,9 @@ impl EndpointFactory for HttpEndpointFactory {
             path: self.definition_path.clone(),
             source,
         };
+        if self.requires_ip && instance.host.parse::<IpAddr>().is_err() {
+            return Err(failed(TargetError::Host));
+        }
         let target = UpstreamTarget::intern(options).map_err(failed)?;
         let path = TargetPath::new(instance.path.as_deref().unwrap_or(&self.path), None);
         let check = self.check.as_ref();

@@ -229,6 +229,7 @@ fn discovery(
             secured: discovery.secured,
             path: discovery.path.as_str().into(),
             host: discovery.host.as_deref().map(Into::into),
+            requires_ip: false,
             check: check.transpose()?,
             passed: propagated_headers(&configuration.http),
             follows_redirects: configuration.http.follow_redirects,

@@ -53,6 +53,23 @@ impl Failover {
         })
     }
 
+    /// Returns settings that repeat any method, and whose circuit never rejects a call.
+    pub(crate) fn without_circuit(retries_max: u32, slow_call: Duration) -> Self {
+        Self {
+            retries_max,
+            slow_call,
+            is_per_caller: false,
+            is_idempotent_only: false,
+            breaker: Breaker {
+                failures_max: u32::MAX,
+                open_for: Duration::ZERO,
+                trial_max: Duration::ZERO,
+                circuits: Mutex::default(),
+                failing: AtomicUsize::new(0),
+            },
+        }
+    }
+
     /// Admits a call; `None` while the caller's circuit is open.
     pub(crate) fn admit(&self, caller: String) -> Option<Permit<'_>> {
         self.breaker.admit(caller, Instant::now())

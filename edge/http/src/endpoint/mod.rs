@@ -15,6 +15,7 @@ mod split;
 mod sticky;
 #[cfg(test)]
 mod tests;
+pub(crate) mod upstream;
 
 pub use self::{
     blueprint::HttpEndpointFactory,

@@ -1,7 +1,7 @@
 //! Request handling on one worker. Each layer uses only those below it:
 //!
 //! 1. `handler` routes a request and picks its protocol; `fast_path` and `webhooks` are the other ways in.
-//! 2. `pipeline` runs the phases. `llm`, `mcp` and `messages` stand beside it, and neither side names the other.
+//! 2. `pipeline` runs the phases. `llm`, `mcp`, `messages` and `routed` stand beside it, and neither side names the other.
 //! 3. `protocol` is the interface between the two.
 //! 4. `call` calls endpoints.
 //! 5. The other modules hold the worker's state, and classify and record exchanges.
@@ -28,6 +28,7 @@ mod open_streams;
 mod outcome;
 mod pipeline;
 mod protocol;
+mod routed;
 mod settings;
 mod signed_id;
 mod spans;

@@ -7,6 +7,7 @@ use tidegate_edge_core::{
     flow::{Flows, Selection},
     plan::CompiledPlan,
 };
+use tidegate_expression::Text;
 use tidegate_model::api::HTTP_PROXY;
 use tidegate_policy::{BoxFuture, Exchange, ExchangeRequest, Failure};
 
@@ -116,6 +117,11 @@ pub(super) trait Protocol<'s> {
     /// Whether it ends its streams itself when their access is withdrawn.
     fn watches_access(&self) -> bool {
         false
+    }
+
+    /// Returns what keeps its cached responses apart from those of other requests to the same API and URL.
+    fn cache_partition(&self) -> Option<Text> {
+        None
     }
 
     /// Whether [`Protocol::call`] chooses the endpoint, regardless of a traffic split.

@@ -86,7 +86,28 @@ impl Forwarding {
     /// Adds the enabled forwarded headers to an upstream request that arrived from `peer`. Existing
     /// values from proxies are trusted here.
     pub(crate) fn add_headers(&self, request: &ExchangeRequest, peer: IpAddr, call: &mut Headers) {
-        for field in &self.fields {
+        Self::add_fields(&self.fields, request, peer, call);
+    }
+
+    /// Adds the headers that the backend of a route always gets, unless [`Self::add_headers`] will.
+    pub(crate) fn add_route_headers(&self, request: &mut ExchangeRequest, peer: IpAddr) {
+        let mut headers = std::mem::take(&mut request.headers);
+        for field in [ForwardedField::For, ForwardedField::Proto] {
+            if !self.fields.contains(&field) {
+                Self::add_fields(&[field], request, peer, &mut headers);
+            }
+        }
+        request.headers = headers;
+    }
+
+    #[inline]
+    fn add_fields(
+        fields: &[ForwardedField],
+        request: &ExchangeRequest,
+        peer: IpAddr,
+        call: &mut Headers,
+    ) {
+        for field in fields {
             let name = field.name();
             let value = match field {
                 // Set before the API's steps.

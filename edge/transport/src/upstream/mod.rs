@@ -32,12 +32,12 @@ pub use self::{
     renewal::{ClientTls, StoreFiles},
     reply::{ClientStream, TunnelEvent, UpgradedIo, UpstreamReply},
     resolve::Resolver,
-    stores::{TlsStoreError, tls_options},
+    stores::{TlsStoreError, pem_roots, tls_options},
     target::{
         Http2Options, TargetError, TargetOptions, TargetOwner, UpstreamTarget, UpstreamVersion,
         retarget,
     },
-    tls::{ClientIdentity, TlsError, TlsOptions, Verification, plain_client_config},
+    tls::{AltName, ClientIdentity, TlsError, TlsOptions, Verification, plain_client_config},
     uri::{TargetPath, upstream_target, upstream_uri},
 };
 pub(crate) use self::{

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use rustls_pki_types::CertificateDer;
 use tidegate_keystore::{self as stores, StoreAccess, StoreError};
 use tidegate_model::api::{KeyStore, SslOptions, StoreFormat, StoreSource};
 
@@ -107,6 +108,14 @@ pub fn tls_options(ssl: &SslOptions, path: &str) -> Result<TlsOptions, TlsStoreE
         options.client_identity = Some(identity.map_err(unusable(&store_path))?);
     }
     Ok(options)
+}
+
+/// Reads trusted roots from the field at `path`.
+///
+/// # Errors
+/// The text is not PEM, or has no certificate.
+pub fn pem_roots(pem: &str, path: &str) -> Result<Vec<CertificateDer<'static>>, TlsStoreError> {
+    stores::pem_certificates(pem.as_bytes()).map_err(unusable(path))
 }
 
 fn unusable(path: &str) -> impl FnOnce(StoreError) -> TlsStoreError {

@@ -306,6 +306,7 @@ pub fn retarget(
         let tls = base.tls.clone().unwrap_or_default();
         TlsOptions {
             server_name: None,
+            alt_names: Vec::new(),
             ..tls
         }
     });

@@ -6,7 +6,9 @@ use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, Server
 use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::server::ParsedCertificate;
-use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::{
+    CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme,
+};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 
 pub use tidegate_keystore::Identity as ClientIdentity;
@@ -29,8 +31,36 @@ pub struct TlsOptions {
     pub client_identity: Option<ClientIdentity>,
     /// Name for SNI and certificate check if it is not the target's host.
     pub server_name: Option<String>,
+    /// If there are any, the certificate must have one of these instead of the server's name.
+    pub alt_names: Vec<AltName>,
     /// Source files of the roots and client identity, for reloading.
     pub files: Option<StoreFiles>,
+}
+
+/// A subject alternative name that identifies an upstream.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum AltName {
+    /// A host name. One with a wildcard matches only the same wildcard.
+    Dns(String),
+    /// A URI, such as a SPIFFE ID.
+    Uri(String),
+}
+
+impl AltName {
+    fn is_in(&self, der: &CertificateDer<'_>) -> bool {
+        let Ok(certificate) = webpki::EndEntityCert::try_from(der) else {
+            return false;
+        };
+        match self {
+            Self::Uri(uri) => certificate.valid_uri_names().any(|found| found == uri),
+            Self::Dns(name) => match ServerName::try_from(name.as_str()) {
+                Ok(name) => certificate.verify_is_valid_for_subject_name(&name).is_ok(),
+                Err(_wildcard) => certificate
+                    .valid_dns_names()
+                    .any(|found| found.eq_ignore_ascii_case(name)),
+            },
+        }
+    }
 }
 
 /// How an upstream's certificate is verified.
@@ -66,6 +96,7 @@ impl std::fmt::Debug for TlsOptions {
             .field("own_roots", &self.roots.is_some())
             .field("client_identity", &self.client_identity.is_some())
             .field("server_name", &self.server_name)
+            .field("alt_names", &self.alt_names)
             .finish()
     }
 }
@@ -80,15 +111,21 @@ pub(super) fn client_config(
         .with_safe_default_protocol_versions()
         .map_err(TlsError::Rustls)?;
     let builder = match options.verification {
-        Verification::Full => builder.with_root_certificates(roots(options)?),
-        Verification::AnyName | Verification::TrustAll => {
+        Verification::Full if options.alt_names.is_empty() => {
+            builder.with_root_certificates(roots(options)?)
+        }
+        Verification::Full | Verification::AnyName | Verification::TrustAll => {
             let roots = match options.verification {
                 Verification::TrustAll => None,
                 Verification::Full | Verification::AnyName => Some(roots(options)?),
             };
             builder
                 .dangerous()
-                .with_custom_certificate_verifier(Arc::new(LenientVerifier { roots, provider }))
+                .with_custom_certificate_verifier(Arc::new(CustomVerifier {
+                    roots,
+                    alt_names: options.alt_names.clone(),
+                    provider,
+                }))
         }
     };
     let mut config = match &options.client_identity {
@@ -153,15 +190,16 @@ fn system_roots() -> Result<Arc<RootCertStore>, TlsError> {
     }
 }
 
-/// Skips name verification, and verifies the chain only if there are roots. Always verifies that
-/// the peer holds its certificate's key.
+/// Ignores the server's name. Verifies the chain if there are roots, and alternative names if there
+/// are any. Always verifies that the peer holds its certificate's key.
 #[derive(Debug)]
-struct LenientVerifier {
+struct CustomVerifier {
+    alt_names: Vec<AltName>,
     roots: Option<Arc<RootCertStore>>,
     provider: Arc<CryptoProvider>,
 }
 
-impl ServerCertVerifier for LenientVerifier {
+impl ServerCertVerifier for CustomVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,
@@ -180,6 +218,10 @@ impl ServerCertVerifier for LenientVerifier {
                 now,
                 algorithms,
             )?;
+        }
+        let names = &self.alt_names;
+        if !names.is_empty() && !names.iter().any(|name| name.is_in(end_entity)) {
+            return Err(CertificateError::NotValidForName.into());
         }
         Ok(ServerCertVerified::assertion())
     }

@@ -89,7 +89,7 @@ impl From<Box<Failure>> for AttemptError {
 }
 
 #[inline]
-fn next_destination<'s>(
+pub(super) fn next_destination<'s>(
     exchange: &Exchange,
     transfer: &mut Transfer<'s>,
 ) -> Option<Destination<'s>> {
@@ -181,7 +181,11 @@ pub(in crate::exchange) async fn attempt(
 }
 
 #[inline]
-fn complete_head(parts: &mut RequestParts, exchange: &Exchange, transfer: &Transfer<'_>) {
+pub(super) fn complete_head(
+    parts: &mut RequestParts,
+    exchange: &Exchange,
+    transfer: &Transfer<'_>,
+) {
     let forwarding = &transfer.gateway.context.settings.forwarding;
     forwarding.add_headers(&exchange.request, transfer.peer, &mut parts.headers);
     if transfer.reads_response {

@@ -54,8 +54,16 @@ impl<'s> Balancing<'s> {
     ) -> Option<&'s str> {
         let next = self.next(exchange, gateway, endpoints)?;
         let group = next.group;
-        self.peeked = Some(Box::new((next, routed(exchange).and_then(Value::to_text))));
+        self.set_next(next, exchange);
         Some(group?.name())
+    }
+
+    /// Sends the next attempt to `destination`, unless a policy routes it meanwhile.
+    pub(super) fn set_next(&mut self, destination: Destination<'s>, exchange: &Exchange) {
+        self.peeked = Some(Box::new((
+            destination,
+            routed(exchange).and_then(Value::to_text),
+        )));
     }
 
     /// Returns where the next attempt goes.

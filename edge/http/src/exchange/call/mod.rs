@@ -6,8 +6,10 @@ mod body_limit;
 mod classify;
 mod ejection;
 pub(super) mod failover;
+pub(super) mod mirror;
 mod redirect;
 mod request_head;
+pub(super) mod retry;
 mod transfer;
 
 pub(super) use self::{

@@ -45,7 +45,7 @@ pub(in crate::exchange) struct Transfer<'s> {
     /// The services of the API, whose use counts against its shares.
     pub(in crate::exchange) services: &'s Services,
     /// Address of the connection's peer.
-    pub(super) peer: IpAddr,
+    pub(in crate::exchange) peer: IpAddr,
     pub(in crate::exchange) client_identifier: Option<HeaderValue>,
     pub(in crate::exchange) request_body: Body,
     /// Takes the place of `request_body` when attempts need to repeat it, or to know its progress.
@@ -126,9 +126,11 @@ impl<'s> Transfer<'s> {
     /// Returns the request timeout.
     #[inline]
     pub(in crate::exchange) fn timeout(&self) -> Option<Duration> {
-        let limit = self.gateway.context.settings.request_timeout?;
-        let extra = self.route.backend.extra_timeout;
-        Some(extra.map_or(limit, |extra| limit.saturating_add(extra)))
+        let limit = self.gateway.context.settings.request_timeout;
+        self.route
+            .backend
+            .timeout
+            .map_or(limit, |own| own.limit(limit))
     }
 
     /// Returns the size of the largest body that is kept in memory.

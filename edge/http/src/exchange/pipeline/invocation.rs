@@ -111,7 +111,7 @@ impl Invocation for Layer<'_, '_> {
         let transfer = &mut *self.transfer;
         let (gateway, endpoints) = (transfer.gateway, &transfer.route.backend.endpoints);
         if !endpoints.has_split() || self.protocol.chooses_endpoint() {
-            return None;
+            return self.protocol.cache_partition();
         }
         Some(Text::from(match &transfer.called {
             Some(called) if transfer.has_responded => called.destination.group?.name(),

@@ -1,0 +1,67 @@
+//! Responds for a rule that cannot serve its requests.
+
+use std::{future::ready, sync::Arc};
+
+use http::{HeaderName, HeaderValue, StatusCode, header::CONTENT_TYPE};
+use tidegate_edge_core::{analytics::Dimensions, error_keys::ROUTE_API_UNAVAILABLE};
+use tidegate_edge_transport::grpc::{Code, GrpcProtocol};
+use tidegate_model::api::HTTP_PROXY;
+use tidegate_policy::{Exchange, Failure};
+
+use crate::{
+    compile::rule::RuleAction,
+    exchange::{
+        call::Transfer,
+        failures::Interruption,
+        protocol::{Pending, Protocol},
+    },
+};
+
+/// A request whose rule names an API that it cannot use.
+pub(in crate::exchange) struct Denied<'s>(&'s RuleAction);
+
+impl<'s> Denied<'s> {
+    pub(in crate::exchange) fn new(action: &'s RuleAction) -> Self {
+        Self(action)
+    }
+}
+
+impl<'s> Protocol<'s> for Denied<'s> {
+    fn enter<'a>(
+        &'a mut self,
+        exchange: &'a mut Exchange,
+        _: &'a mut Transfer<'s>,
+    ) -> Pending<'a, Interruption> {
+        exchange
+            .attributes
+            .set_platform("mapped-path", Arc::clone(self.0.label()));
+        let cause = "the rule's API does not run on this edge, or does not allow the route";
+        interrupt(unavailable(exchange, ROUTE_API_UNAVAILABLE, cause))
+    }
+
+    fn describe<'a>(&'a self, dimensions: &mut Dimensions<&'a str>) {
+        dimensions.entrypoint = HTTP_PROXY;
+        dimensions.mapped_path = self.0.label();
+    }
+}
+
+/// Returns status 500, or `UNAVAILABLE` for gRPC. The client does not see `cause`.
+pub(super) fn unavailable(exchange: &Exchange, key: &'static str, cause: &str) -> Interruption {
+    let mut failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR)
+        .with_key(key)
+        .with_message("The route is unavailable")
+        .with_cause(cause);
+    let content_type = exchange.request.headers.find(&CONTENT_TYPE);
+    if content_type
+        .and_then(GrpcProtocol::from_content_type)
+        .is_some()
+    {
+        let code = HeaderValue::from(Code::Unavailable as u16);
+        failure = failure.with_header(HeaderName::from_static("grpc-status"), code);
+    }
+    Box::new(failure).into()
+}
+
+pub(super) fn interrupt<'a>(interruption: Interruption) -> Pending<'a, Interruption> {
+    Some(Box::pin(ready(Err(interruption))))
+}
