@@ -1,0 +1,204 @@
+//! The store of all watched objects.
+
+use std::{collections::BTreeMap, fmt};
+
+use serde_json::{Value, from_value};
+
+use super::{
+    Key, ObjectKind,
+    certificates::{Secret, read_ca_bundle, read_secret},
+    gateway::{Gateway, GatewayClass, ListenerSet},
+    object::Object,
+    policy::Policy,
+    reference::ReferenceGrant,
+    route::Route,
+    selector::{AllowedNamespaces, Namespace},
+    service::Service,
+};
+
+/// Values are boxed because the nodes of a tree that is filled in order stay half empty.
+type Store<T> = BTreeMap<Key, Box<T>>;
+
+/// What an event has changed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// Nothing that the controller reads.
+    None,
+    /// Only the status, or the resource version that a status patch must name.
+    Status,
+    /// Something that the translation reads.
+    Spec,
+}
+
+/// The current objects of a Kubernetes cluster.
+#[derive(Default)]
+pub struct Cluster {
+    pub(crate) classes: Store<GatewayClass>,
+    pub(crate) gateways: Store<Gateway>,
+    pub(crate) listener_sets: Store<ListenerSet>,
+    pub(crate) routes: Store<Route>,
+    pub(crate) policies: Store<Policy>,
+    pub(crate) services: Store<Service>,
+    pub(crate) secrets: Store<Secret>,
+    /// The `ca.crt` of each ConfigMap that has a valid one.
+    pub(crate) ca_bundles: Store<String>,
+    grants: Store<ReferenceGrant>,
+    namespaces: Store<Namespace>,
+}
+
+impl Cluster {
+    /// Adds or replaces an object, which needs no `apiVersion` or `kind`.
+    ///
+    /// # Errors
+    /// The object does not follow the schema of its kind. The store is then unchanged.
+    pub fn put(&mut self, key: Key, object: Value) -> Result<Change, serde_json::Error> {
+        Ok(match key.kind {
+            ObjectKind::GatewayClass => put_object(&mut self.classes, key, from_value(object)?),
+            ObjectKind::Gateway => put_object(&mut self.gateways, key, from_value(object)?),
+            ObjectKind::ListenerSet => {
+                put_object(&mut self.listener_sets, key, from_value(object)?)
+            }
+            ObjectKind::HttpRoute | ObjectKind::GrpcRoute => {
+                put_object(&mut self.routes, key, from_value(object)?)
+            }
+            ObjectKind::BackendTlsPolicy => {
+                put_object(&mut self.policies, key, from_value(object)?)
+            }
+            ObjectKind::ReferenceGrant => put_value(&mut self.grants, key, from_value(object)?),
+            ObjectKind::Namespace => put_value(&mut self.namespaces, key, from_value(object)?),
+            ObjectKind::Service => put_value(
+                &mut self.services,
+                key,
+                from_value::<Service>(object)?.compact(),
+            ),
+            ObjectKind::Secret => put_value(&mut self.secrets, key, read_secret(object)),
+            ObjectKind::ConfigMap => match read_ca_bundle(object) {
+                Some(bundle) => put_value(&mut self.ca_bundles, key, bundle),
+                None => self.remove(&key),
+            },
+        })
+    }
+
+    /// Removes an object if it is stored.
+    pub fn remove(&mut self, key: &Key) -> Change {
+        let existed = match key.kind {
+            ObjectKind::GatewayClass => self.classes.remove(key).is_some(),
+            ObjectKind::Gateway => self.gateways.remove(key).is_some(),
+            ObjectKind::ListenerSet => self.listener_sets.remove(key).is_some(),
+            ObjectKind::HttpRoute | ObjectKind::GrpcRoute => self.routes.remove(key).is_some(),
+            ObjectKind::BackendTlsPolicy => self.policies.remove(key).is_some(),
+            ObjectKind::ReferenceGrant => self.grants.remove(key).is_some(),
+            ObjectKind::Namespace => self.namespaces.remove(key).is_some(),
+            ObjectKind::Service => self.services.remove(key).is_some(),
+            ObjectKind::Secret => self.secrets.remove(key).is_some(),
+            ObjectKind::ConfigMap => self.ca_bundles.remove(key).is_some(),
+        };
+        if existed { Change::Spec } else { Change::None }
+    }
+
+    /// Returns the sorted keys of the stored objects of a kind.
+    pub fn keys(&self, kind: ObjectKind) -> Vec<Key> {
+        match kind {
+            ObjectKind::GatewayClass => keys_of(&self.classes, kind),
+            ObjectKind::Gateway => keys_of(&self.gateways, kind),
+            ObjectKind::ListenerSet => keys_of(&self.listener_sets, kind),
+            ObjectKind::HttpRoute | ObjectKind::GrpcRoute => keys_of(&self.routes, kind),
+            ObjectKind::BackendTlsPolicy => keys_of(&self.policies, kind),
+            ObjectKind::ReferenceGrant => keys_of(&self.grants, kind),
+            ObjectKind::Namespace => keys_of(&self.namespaces, kind),
+            ObjectKind::Service => keys_of(&self.services, kind),
+            ObjectKind::Secret => keys_of(&self.secrets, kind),
+            ObjectKind::ConfigMap => keys_of(&self.ca_bundles, kind),
+        }
+    }
+
+    /// Returns whether `from` may refer to `to`: in its own namespace, or with a ReferenceGrant.
+    pub(crate) fn permits(&self, from: &Key, to: &Key) -> bool {
+        from.namespace == to.namespace
+            || in_namespace(&self.grants, ObjectKind::ReferenceGrant, &to.namespace)
+                .any(|(_, grant)| grant.permits(from, to))
+    }
+
+    /// Returns whether `parent` lets `child` attach. By default, only routes of its namespace may.
+    pub(crate) fn allows(&self, allowed: &AllowedNamespaces, parent: &Key, child: &Key) -> bool {
+        let is_same = parent.namespace == child.namespace;
+        match (allowed.from.as_deref(), &allowed.selector) {
+            (None, _) => is_same && child.kind.is_route(),
+            (Some("Same"), _) => is_same,
+            (Some("All"), _) => true,
+            (Some("Selector"), Some(selector)) => {
+                let key = Key::new(ObjectKind::Namespace, "", &child.namespace);
+                self.namespaces
+                    .get(&key)
+                    .is_some_and(|it| selector.matches(it))
+            }
+            _ => false,
+        }
+    }
+
+    pub(crate) fn policies_in<'a>(
+        &'a self,
+        namespace: &str,
+    ) -> impl Iterator<Item = (&'a Key, &'a Policy)> {
+        in_namespace(&self.policies, ObjectKind::BackendTlsPolicy, namespace)
+    }
+
+    pub(crate) fn services_in<'a>(
+        &'a self,
+        namespace: &str,
+    ) -> impl Iterator<Item = (&'a Key, &'a Service)> {
+        in_namespace(&self.services, ObjectKind::Service, namespace)
+    }
+}
+
+impl fmt::Debug for Cluster {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Cluster")
+            .field("gateways", &self.gateways.len())
+            .field("routes", &self.routes.len())
+            .finish_non_exhaustive()
+    }
+}
+
+fn put_value<T: PartialEq>(store: &mut Store<T>, key: Key, value: T) -> Change {
+    if store.get(&key).is_some_and(|old| **old == value) {
+        return Change::None;
+    }
+    store.insert(key, Box::new(value));
+    Change::Spec
+}
+
+fn put_object<Spec: PartialEq, Status: PartialEq>(
+    store: &mut Store<Object<Spec, Status>>,
+    key: Key,
+    new: Object<Spec, Status>,
+) -> Change {
+    let has_same_spec = store.get(&key).is_some_and(|old| {
+        old.spec == new.spec
+            && old.metadata.uid == new.metadata.uid
+            && old.metadata.generation == new.metadata.generation
+    });
+    match put_value(store, key, new) {
+        Change::Spec if has_same_spec => Change::Status,
+        change => change,
+    }
+}
+
+fn keys_of<T>(store: &Store<T>, kind: ObjectKind) -> Vec<Key> {
+    store
+        .keys()
+        .filter(|key| key.kind == kind)
+        .cloned()
+        .collect()
+}
+
+fn in_namespace<'a, T>(
+    store: &'a Store<T>,
+    kind: ObjectKind,
+    namespace: &str,
+) -> impl Iterator<Item = (&'a Key, &'a T)> {
+    store
+        .range(Key::new(kind, namespace, "")..)
+        .take_while(move |(key, _)| key.namespace == namespace)
+        .map(|(key, value)| (key, &**value))
+}

@@ -1,0 +1,72 @@
+//! References between objects, and the grants that permit them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Key, ObjectKind};
+
+/// Any reference of the standard. Absent fields stay absent, because a status repeats it exactly.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct Reference {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kind: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub namespace: Option<String>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub section_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub port: Option<u16>,
+}
+
+impl Reference {
+    /// Returns a reference that has only a group and a kind.
+    pub(crate) fn of_kind(kind: ObjectKind) -> Self {
+        Self {
+            group: Some(kind.group().to_owned()),
+            kind: Some(kind.kind().to_owned()),
+            ..Self::default()
+        }
+    }
+
+    /// Returns whether it refers to `kind`, which also is the default of its group and kind.
+    pub(crate) fn is(&self, kind: ObjectKind) -> bool {
+        self.group
+            .as_deref()
+            .is_none_or(|group| group == kind.group())
+            && self.kind.as_deref().is_none_or(|name| name == kind.kind())
+    }
+
+    /// Returns the target of a reference in the object `from`, unless it is of another kind.
+    pub(crate) fn key(&self, kind: ObjectKind, from: &Key) -> Option<Key> {
+        let namespace = self.namespace.as_ref().unwrap_or(&from.namespace);
+        self.is(kind).then(|| Key::new(kind, namespace, &self.name))
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct ReferenceGrant {
+    spec: GrantSpec,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub(crate) struct GrantSpec {
+    from: Vec<Reference>,
+    to: Vec<Reference>,
+}
+
+impl ReferenceGrant {
+    /// Returns whether this grant, which is in the namespace of `to`, permits the reference.
+    pub(super) fn permits(&self, from: &Key, to: &Key) -> bool {
+        let is_source =
+            |it: &Reference| it.is(from.kind) && it.namespace.as_ref() == Some(&from.namespace);
+        let is_target =
+            |it: &Reference| it.is(to.kind) && (it.name.is_empty() || it.name == to.name);
+        self.spec.from.iter().any(is_source) && self.spec.to.iter().any(is_target)
+    }
+}

@@ -1,0 +1,52 @@
+//! Assigns the ports that edges bind. The Gateways' Services are the record of past assignments.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
+};
+
+use crate::objects::service::Service;
+
+pub(super) struct PortAllocator {
+    /// Bound ports by the name of the Service and the public port.
+    assigned: BTreeMap<(String, u16), u16>,
+    taken: BTreeSet<u16>,
+    candidates: RangeInclusive<u16>,
+}
+
+impl PortAllocator {
+    pub(super) fn new(
+        range: RangeInclusive<u16>,
+        services: &BTreeMap<&str, &Service>,
+        reserved: &BTreeSet<u16>,
+    ) -> Self {
+        let (mut assigned, mut taken) = (BTreeMap::new(), BTreeSet::new());
+        for (&name, service) in services {
+            for port in &service.spec.ports {
+                if let Some(bound) = port.target()
+                    && range.contains(&bound)
+                    && taken.insert(bound)
+                {
+                    assigned.insert((name.to_owned(), port.port), bound);
+                }
+            }
+        }
+        taken.extend(reserved.iter().copied());
+        Self {
+            assigned,
+            taken,
+            candidates: range,
+        }
+    }
+
+    /// Returns the port that the Service already targets, or else the lowest free one.
+    pub(super) fn assign(&mut self, service: &str, public: u16) -> Option<u16> {
+        let key = (service.to_owned(), public);
+        if let Some(bound) = self.assigned.get(&key) {
+            return Some(*bound);
+        }
+        let bound = self.candidates.find(|port| !self.taken.contains(port))?;
+        self.assigned.insert(key, bound);
+        Some(bound)
+    }
+}

@@ -1,0 +1,55 @@
+//! The names of what the controller creates. Changing one replaces the objects of that name.
+
+use tidegate_model::gateway::NAME_BYTES_MAX;
+
+use crate::objects::{Key, ObjectKind};
+
+const DIGEST_DIGITS: usize = 16;
+const LABEL_BYTES_MAX: usize = 63;
+
+/// Returns the name of the manifest of a Gateway or a route.
+pub(super) fn manifest(tag: &str, key: &Key) -> String {
+    let infix = match key.kind {
+        ObjectKind::HttpRoute => "http.",
+        ObjectKind::GrpcRoute => "grpc.",
+        _ => "",
+    };
+    shorten(
+        &format!("{tag}.{}.{infix}{}", key.namespace, key.name),
+        NAME_BYTES_MAX,
+    )
+}
+
+/// Returns the name that a listener of a Gateway or a ListenerSet has in manifests.
+pub(super) fn listener(owner: &Key, name: &str) -> String {
+    match owner.kind {
+        ObjectKind::ListenerSet => format!("{}/{name}", owner.qualified_name()),
+        _ => name.to_owned(),
+    }
+}
+
+/// Returns the name of a Gateway's Service, which is a DNS label.
+pub(super) fn service(class: &str, gateway: &Key) -> String {
+    let readable = format!("gw-{}", gateway.name.replace('.', "-"));
+    let digest = digest(&format!("{class}/{}", gateway.qualified_name()));
+    let length = LABEL_BYTES_MAX - DIGEST_DIGITS - 1;
+    format!("{readable:.length$}-{digest}")
+}
+
+/// Returns an object's name as the value of a label.
+pub(super) fn label_value(name: &str) -> String {
+    shorten(name, LABEL_BYTES_MAX)
+}
+
+pub(super) fn digest(text: &str) -> String {
+    blake3::hash(text.as_bytes()).to_hex()[..DIGEST_DIGITS].to_owned()
+}
+
+/// Names in Kubernetes are ASCII without `_`, so no object can have another's shortened name.
+fn shorten(name: &str, bytes_max: usize) -> String {
+    if name.len() <= bytes_max {
+        return name.to_owned();
+    }
+    let length = bytes_max - DIGEST_DIGITS - 1;
+    format!("{name:.length$}_{}", digest(name))
+}

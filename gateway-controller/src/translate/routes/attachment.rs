@@ -1,0 +1,105 @@
+//! Attaches a route to listeners.
+
+use std::collections::BTreeSet;
+
+use tidegate_model::gateway::{Parent, host_intersection};
+
+use super::summary::Attachment;
+use crate::{
+    objects::{Key, ObjectKind, route::RouteSpec},
+    translate::{
+        cause::{Cause, Reason},
+        context::Context,
+        gateway::Listener,
+        names,
+    },
+};
+
+/// Returns the result of each of this controller's `parentRefs`, and the manifest's parents.
+pub(super) fn attach(
+    ctx: &Context<'_>,
+    key: &Key,
+    spec: &RouteSpec,
+) -> (Vec<Attachment>, Vec<Parent>) {
+    let (mut attachments, mut parents) = (Vec::new(), Vec::new());
+    for (index, reference) in spec.parent_refs.iter().enumerate() {
+        let parent = reference
+            .key(ObjectKind::Gateway, key)
+            .or_else(|| reference.key(ObjectKind::ListenerSet, key));
+        let Some((parent, state)) = parent.and_then(|it| ctx.gateways.parents.get_key_value(&it))
+        else {
+            continue;
+        };
+        let named = state.listeners.iter().filter(|it| {
+            reference
+                .section_name
+                .as_ref()
+                .is_none_or(|name| *name == it.spec.name)
+                && reference.port.is_none_or(|port| port == it.spec.port)
+        });
+        let accepting = accepting(ctx, key, spec, parent, named.collect());
+        for listener in accepting.iter().flatten().filter(|it| it.in_manifest) {
+            let entry = Parent {
+                gateway: names::manifest(&ctx.settings.tag, &state.gateway),
+                listener: names::listener(parent, &listener.spec.name),
+                hosts: hosts(spec, listener)
+                    .into_iter()
+                    .map(str::to_owned)
+                    .collect(),
+            };
+            if !parents.contains(&entry) {
+                parents.push(entry);
+            }
+        }
+        attachments.push(Attachment {
+            index,
+            parent: parent.clone(),
+            is_served: accepting.iter().flatten().any(|it| it.is_served()),
+            listeners: accepting.map(|all| all.iter().map(|it| it.spec.name.clone()).collect()),
+        });
+    }
+    attachments.shrink_to_fit();
+    (attachments, parents)
+}
+
+/// Narrows the listeners that a reference names to those that accept the route.
+fn accepting<'a>(
+    ctx: &Context<'_>,
+    key: &Key,
+    spec: &RouteSpec,
+    parent: &Key,
+    mut listeners: Vec<&'a Listener>,
+) -> Result<Vec<&'a Listener>, Cause> {
+    if listeners.is_empty() {
+        let message = format!("{parent} is not attached, or has no such sectionName and port");
+        return Err(Reason::NoMatchingParent.because(message));
+    }
+    listeners.retain(|it| {
+        it.kinds.contains(&key.kind)
+            && ctx
+                .cluster
+                .allows(&it.spec.allowed_routes.namespaces, parent, key)
+    });
+    if listeners.is_empty() {
+        let message = format!("the allowedRoutes of {parent} exclude this kind or namespace");
+        return Err(Reason::NotAllowedByListeners.because(message));
+    }
+    listeners.retain(|it| spec.hostnames.is_empty() || !hosts(spec, it).is_empty());
+    if listeners.is_empty() {
+        let message = format!("no listener of {parent} matches the route's hostnames");
+        return Err(Reason::NoMatchingListenerHostname.because(message));
+    }
+    Ok(listeners)
+}
+
+/// Returns the hostnames that both match. The result is also empty if neither has a hostname.
+fn hosts<'a>(route: &'a RouteSpec, listener: &'a Listener) -> BTreeSet<&'a str> {
+    let wanted = route.hostnames.iter().map(String::as_str);
+    match listener.spec.hostname.as_deref() {
+        None => wanted.collect(),
+        Some(host) if route.hostnames.is_empty() => BTreeSet::from([host]),
+        Some(host) => wanted
+            .filter_map(|it| host_intersection(host, it))
+            .collect(),
+    }
+}

@@ -1,0 +1,49 @@
+//! Builds the manifest and the summary of a route.
+
+use tidegate_model::gateway::Route;
+
+use super::{attachment::attach, backends::Resolver, rules, summary::RouteSummary};
+use crate::{
+    objects::Key,
+    translate::{cause::Reason, context::Context, names},
+};
+
+/// Translates a route. It has no manifest if it is deleted, is attached to no listener of this
+/// controller, or has no rule that can match.
+pub fn route(ctx: &Context<'_>, key: &Key) -> (RouteSummary, Option<Route>) {
+    let mut summary = RouteSummary {
+        name: names::manifest(&ctx.settings.tag, key),
+        ..RouteSummary::default()
+    };
+    let Some(object) = ctx.cluster.routes.get(key) else {
+        return (summary, None);
+    };
+    summary.generation = object.metadata.generation;
+    let (attachments, parents) = attach(ctx, key, &object.spec);
+    if attachments.is_empty() {
+        return (summary, None);
+    }
+    summary.attachments = attachments;
+
+    let mut resolver = Resolver::new(ctx.cluster, key);
+    let (rules, errors) = rules::translate(&mut resolver, &object.spec.rules);
+    summary.references = resolver.references.into_iter().collect();
+    summary.unresolved = resolver.unresolved;
+    if rules.iter().all(|rule| rule.invalid.is_some()) {
+        summary.rejected = errors.into_iter().next();
+    } else if !errors.is_empty() {
+        let list = Vec::from_iter(errors.iter().map(|it| it.message.as_str())).join("; ");
+        // The standard prescribes the first two words.
+        let message = format!("Dropped Rule or match: {list}");
+        summary.partially_invalid = Some(Reason::UnsupportedValue.because(message));
+    }
+    // Invalid rules are deployed too, or their requests would reach a less protected route.
+    let manifest = (!parents.is_empty() && !rules.is_empty()).then(|| Route {
+        tag: ctx.settings.tag.clone(),
+        namespace: key.namespace.clone(),
+        parents,
+        rank: object.metadata.rank(key),
+        rules,
+    });
+    (summary, manifest)
+}

@@ -1,0 +1,118 @@
+//! Translates the filters of a rule or a backend.
+
+use std::collections::BTreeSet;
+
+use tidegate_model::gateway::{
+    Filters, Fraction, HeaderChanges, Mirror, PathChange, PortProtocol, Redirect, Rewrite,
+    RouteCors, Target,
+};
+
+use super::backends::Resolver;
+use crate::{
+    objects::route::{CorsSpec, FilterSpec, MirrorSpec, PathModifier, UrlChange},
+    translate::cause::{Cause, Reason, unsupported},
+};
+
+/// Returns the API that a filter names.
+pub(super) fn api(spec: &FilterSpec) -> Option<&str> {
+    let reference = spec.extension_ref.as_ref()?;
+    let is_api = reference.group.as_deref() == Some("tidegate.io")
+        && reference.kind.as_deref() == Some("Api");
+    is_api.then_some(reference.name.as_str())
+}
+
+/// Returns whether only a rule can have this filter. [`translate`] skips such filters.
+pub(super) fn is_rule_only(spec: &FilterSpec) -> bool {
+    spec.cors.is_some() || api(spec).is_some()
+}
+
+pub(super) fn translate(
+    resolver: &mut Resolver<'_>,
+    specs: &[FilterSpec],
+) -> Result<Filters, Cause> {
+    let mut filters = Filters::default();
+    for spec in specs.iter().filter(|spec| !is_rule_only(spec)) {
+        if let Some(changes) = &spec.request_header_modifier {
+            filters.request_headers = header_changes(changes);
+        } else if let Some(changes) = &spec.response_header_modifier {
+            filters.response_headers = header_changes(changes);
+        } else if let Some(spec) = &spec.request_mirror {
+            filters.mirrors.extend(mirror(resolver, spec));
+        } else if let Some(spec) = &spec.request_redirect {
+            filters.redirect = Some(redirect(spec)?);
+        } else if let Some(spec) = &spec.url_rewrite {
+            filters.rewrite = Some(Rewrite {
+                host: spec.hostname.clone(),
+                path: spec.path.as_ref().map(path_change).transpose()?,
+            });
+        } else if spec.extension_ref.is_some() {
+            let message = "an extensionRef must have the group tidegate.io and the kind Api";
+            resolver.report(&Reason::InvalidKind.because(message));
+            return Err(Reason::UnsupportedValue.because(message));
+        } else {
+            return Err(unsupported(&format!("the filter {}", spec.r#type)));
+        }
+    }
+    Ok(filters)
+}
+
+pub(super) fn cors(spec: &CorsSpec) -> RouteCors {
+    RouteCors {
+        allow_origins: spec.allow_origins.clone(),
+        allow_methods: spec.allow_methods.clone(),
+        allow_headers: spec.allow_headers.clone(),
+        expose_headers: spec.expose_headers.clone(),
+        allow_credentials: spec.allow_credentials,
+        max_age_seconds: spec.max_age,
+    }
+}
+
+/// Only the first entry of a list for a name counts, whatever its letter case.
+fn header_changes(spec: &HeaderChanges) -> HeaderChanges {
+    let mut changes = spec.clone();
+    for headers in [&mut changes.set, &mut changes.add] {
+        let mut seen = BTreeSet::new();
+        headers.retain(|header| seen.insert(header.name.to_ascii_lowercase()));
+    }
+    changes
+}
+
+fn mirror(resolver: &mut Resolver<'_>, spec: &MirrorSpec) -> Option<Mirror> {
+    let upstream = resolver.upstream(&spec.backend_ref);
+    let fraction = match &spec.fraction {
+        Some(it) => Some(Fraction {
+            numerator: it.numerator,
+            denominator: it.denominator.unwrap_or(100),
+        }),
+        None => spec.percent.map(|numerator| Fraction {
+            numerator,
+            denominator: 100,
+        }),
+    };
+    (!matches!(upstream.target, Target::Invalid(_))).then_some(Mirror { upstream, fraction })
+}
+
+fn redirect(spec: &UrlChange) -> Result<Redirect, Cause> {
+    let scheme = match spec.scheme.as_deref() {
+        None => None,
+        Some("http") => Some(PortProtocol::Http),
+        Some("https") => Some(PortProtocol::Https),
+        Some(other) => return Err(unsupported(&format!("the scheme {other}"))),
+    };
+    Ok(Redirect {
+        scheme,
+        host: spec.hostname.clone(),
+        port: spec.port,
+        path: spec.path.as_ref().map(path_change).transpose()?,
+        status: spec.status_code,
+    })
+}
+
+fn path_change(spec: &PathModifier) -> Result<PathChange, Cause> {
+    let or_root = |path: &str| if path.is_empty() { "/" } else { path }.to_owned();
+    match spec.r#type.as_str() {
+        "ReplaceFullPath" => Ok(PathChange::Full(or_root(&spec.replace_full_path))),
+        "ReplacePrefixMatch" => Ok(PathChange::Prefix(or_root(&spec.replace_prefix_match))),
+        other => Err(unsupported(&format!("the path modifier {other}"))),
+    }
+}

@@ -1,0 +1,13 @@
+//! Translates HTTPRoutes and GRPCRoutes.
+
+mod attachment;
+mod backends;
+mod build;
+mod filters;
+mod matches;
+mod rules;
+mod summary;
+
+pub use build::route;
+pub(super) use summary::Attachment;
+pub use summary::RouteSummary;

@@ -1,0 +1,169 @@
+//! The status of Gateways and ListenerSets.
+
+use std::collections::BTreeMap;
+
+use tidegate_model::gateway::Problem;
+
+use super::{
+    conditions::{Conditions, Type},
+    listeners::{GatewayReport, count_routes},
+    patch::StatusPatch,
+};
+use crate::{
+    objects::{
+        Key,
+        gateway::GatewaySpec,
+        status::{ConditionStatus, GatewayStatus, ListenerSetStatus},
+    },
+    translate::{
+        cause::{Cause, Reason, ignored_fields},
+        context::Context,
+        gateway::{GatewayState, Listener, ParentState},
+        names,
+        routes::RouteSummary,
+    },
+};
+
+pub(super) fn patches(
+    ctx: &Context<'_>,
+    routes: &BTreeMap<Key, RouteSummary>,
+    problems: &BTreeMap<String, Vec<Problem>>,
+    now: &str,
+) -> Vec<StatusPatch> {
+    let counts = count_routes(routes);
+    let mut patches = Vec::new();
+    for (key, state) in &ctx.gateways.states {
+        let name = names::manifest(&ctx.settings.tag, key);
+        let manifest = ctx.gateways.manifests.get(&name);
+        let report = GatewayReport {
+            counts: &counts,
+            ports: manifest.map(|it| it.ports.as_slice()).unwrap_or_default(),
+            problem: problems
+                .get(&name)
+                .and_then(|all| all.first())
+                .map(Cause::of_problem),
+            now,
+        };
+        patches.extend(gateway(ctx, key, state, &report));
+        for set in &state.listener_sets {
+            patches.extend(listener_set(ctx, set, state, &report));
+        }
+    }
+    patches
+}
+
+fn gateway(
+    ctx: &Context<'_>,
+    key: &Key,
+    state: &GatewayState,
+    report: &GatewayReport<'_>,
+) -> Option<StatusPatch> {
+    let object = ctx.cluster.gateways.get(key)?.as_ref();
+    let parent = ctx.gateways.parents.get(key)?;
+    let generation = object.metadata.generation;
+    let invalid = parent
+        .rejected
+        .as_ref()
+        .map(|it| Reason::Invalid.because(&it.message));
+    let unprogrammed = invalid
+        .as_ref()
+        .or(report.problem.as_ref())
+        .or(state.address_error.as_ref());
+    let unresolved = summarise(parent, Reason::ListenersNotResolved, |it| {
+        it.unresolved.is_some()
+    });
+    let mut validations = report
+        .ports
+        .iter()
+        .filter_map(|it| it.client_validation.as_ref());
+    let insecure = validations.any(|it| it.insecure_fallback).then(|| {
+        Reason::ConfigurationChanged.because("clients without a valid certificate can connect")
+    });
+    let conditions = accepted(parent, generation, report.now)
+        .true_unless(Type::Programmed, unprogrammed)
+        .true_unless(
+            Type::ResolvedRefs,
+            state
+                .backend_certificate_error
+                .as_ref()
+                .or(unresolved.as_ref()),
+        )
+        .only_if(Type::InsecureFrontendValidationMode, insecure.as_ref())
+        .only_if(Type::IgnoredFields, ignored(&object.spec).as_ref());
+    let sets = state
+        .listener_sets
+        .iter()
+        .filter_map(|set| ctx.gateways.parents.get(set));
+    let status = GatewayStatus {
+        addresses: state.addresses.clone(),
+        conditions: conditions.merge(&object.status.conditions),
+        listeners: report.listeners(key, parent, generation, &object.status.listeners),
+        attached_listener_sets: sets.filter(|set| set.rejected.is_none()).count(),
+    };
+    StatusPatch::if_changed(key, object, &status)
+}
+
+fn listener_set(
+    ctx: &Context<'_>,
+    key: &Key,
+    gateway: &GatewayState,
+    report: &GatewayReport<'_>,
+) -> Option<StatusPatch> {
+    let object = ctx.cluster.listener_sets.get(key)?.as_ref();
+    let parent = ctx.gateways.parents.get(key)?;
+    let generation = object.metadata.generation;
+    let pending = gateway
+        .address_error
+        .as_ref()
+        .map(|it| Reason::Pending.because(&it.message));
+    let unprogrammed = parent
+        .rejected
+        .as_ref()
+        .or(report.problem.as_ref())
+        .or(pending.as_ref());
+    let status = ListenerSetStatus {
+        conditions: accepted(parent, generation, report.now)
+            .true_unless(Type::Programmed, unprogrammed)
+            .merge(&object.status.conditions),
+        listeners: report.listeners(key, parent, generation, &object.status.listeners),
+    };
+    StatusPatch::if_changed(key, object, &status)
+}
+
+/// Starts a list with `Accepted`, which names invalid listeners even if it is true.
+fn accepted<'a>(parent: &ParentState, generation: i64, now: &'a str) -> Conditions<'a> {
+    let conditions = Conditions::new(generation, now);
+    if parent.rejected.is_some() {
+        return conditions.true_unless(Type::Accepted, parent.rejected.as_ref());
+    }
+    let invalid = summarise(parent, Reason::ListenersNotValid, |it| !it.is_served());
+    conditions.with(Type::Accepted, ConditionStatus::True, invalid.as_ref())
+}
+
+fn summarise(
+    parent: &ParentState,
+    reason: Reason,
+    is_affected: fn(&Listener) -> bool,
+) -> Option<Cause> {
+    let affected = parent.listeners.iter().filter(|it| is_affected(it));
+    let names = Vec::from_iter(affected.map(|it| it.spec.name.as_str())).join(", ");
+    (!names.is_empty())
+        .then(|| reason.because(format!("see the status of these listeners: {names}")))
+}
+
+fn ignored(spec: &GatewaySpec) -> Option<Cause> {
+    ignored_fields(&[
+        (
+            "infrastructure.labels",
+            !spec.infrastructure.labels.is_empty(),
+        ),
+        (
+            "infrastructure.annotations",
+            !spec.infrastructure.annotations.is_empty(),
+        ),
+        (
+            "defaultScope",
+            spec.default_scope.as_deref().is_some_and(|it| it != "None"),
+        ),
+    ])
+}

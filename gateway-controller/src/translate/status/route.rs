@@ -1,0 +1,117 @@
+//! The status of a route.
+
+use tidegate_model::gateway::{Problem, Reason as ProblemReason};
+
+use super::{
+    conditions::{Conditions, Type},
+    patch::{StatusPatch, merge_entries},
+};
+use crate::{
+    objects::{
+        Key,
+        status::{RouteStatus, StatusEntry},
+    },
+    translate::{
+        cause::{Cause, Reason, ignored_fields},
+        context::Context,
+        routes::{Attachment, RouteSummary},
+    },
+};
+
+/// The limit of the CRDs.
+const PARENTS_MAX: usize = 32;
+
+/// Returns the patch of a route whose status differs, unless `summary` is of another generation.
+///
+/// A manifest without `problems` counts as programmed. `now` is a time in RFC 3339.
+pub fn route_status(
+    ctx: &Context<'_>,
+    key: &Key,
+    summary: &RouteSummary,
+    problems: &[Problem],
+    now: &str,
+) -> Option<StatusPatch> {
+    let route = ctx.cluster.routes.get(key)?.as_ref();
+    if route.metadata.generation != summary.generation {
+        return None;
+    }
+    let spec = &route.spec;
+    let ignored = ignored_fields(&[
+        (
+            "sessionPersistence",
+            spec.rules.iter().any(|it| it.session_persistence.is_some()),
+        ),
+        (
+            "useDefaultGateways",
+            spec.use_default_gateways
+                .as_deref()
+                .is_some_and(|it| it != "None"),
+        ),
+    ]);
+    let ours = summary.attachments.iter().filter_map(|attachment| {
+        let entry = StatusEntry {
+            parent_ref: Some(spec.parent_refs.get(attachment.index)?.clone()),
+            ..StatusEntry::default()
+        };
+        let conditions = conditions(summary, attachment, problems, now);
+        Some((
+            entry,
+            conditions.only_if(Type::IgnoredFields, ignored.as_ref()),
+        ))
+    });
+    let parents = merge_entries(
+        &route.status.parents,
+        &ctx.settings.controller_name,
+        ours,
+        PARENTS_MAX,
+    );
+    StatusPatch::if_changed(key, route, &RouteStatus { parents })
+}
+
+fn conditions<'a>(
+    summary: &RouteSummary,
+    attachment: &Attachment,
+    problems: &[Problem],
+    now: &'a str,
+) -> Conditions<'a> {
+    let invalid = attachment
+        .listeners
+        .as_ref()
+        .err()
+        .or(summary.rejected.as_ref());
+    let rejection = problems
+        .iter()
+        .find(|it| {
+            matches!(
+                it.reason,
+                ProblemReason::Rejected | ProblemReason::EdgeRejected
+            )
+        })
+        .map(Cause::of_problem);
+    let rejected = invalid.or(rejection.as_ref());
+    let api_error = problems.iter().find_map(|it| match it.reason {
+        ProblemReason::ApiNotPermitted => Some(Reason::RefNotPermitted.because(&it.message)),
+        ProblemReason::ApiUnavailable => Some(Cause::of_problem(it)),
+        _ => None,
+    });
+    let unprogrammed = if attachment.is_served {
+        problems.first().map(Cause::of_problem)
+    } else {
+        let message = format!("the route's listeners in {} are invalid", attachment.parent);
+        Some(Reason::ListenersNotValid.because(message))
+    };
+    Conditions::new(summary.generation, now)
+        .true_unless(Type::Accepted, rejected)
+        .true_unless(
+            Type::ResolvedRefs,
+            summary.unresolved.as_ref().or(api_error.as_ref()),
+        )
+        .true_unless(Type::RouteProgrammed, invalid.or(unprogrammed.as_ref()))
+        .only_if(
+            Type::PartiallyInvalid,
+            summary
+                .partially_invalid
+                .as_ref()
+                .filter(|_| rejected.is_none()),
+        )
+}
