@@ -48,6 +48,7 @@ fn check_connector_types(api: &Api, reasons: &mut Vec<Violation>) {
             ListenerKind::Http if api.kind.is_ai() => api.kind.as_str(),
             ListenerKind::Http => HTTP_PROXY,
             ListenerKind::Tcp => TCP_PROXY,
+            ListenerKind::Route => continue,
             // Proxy APIs cannot have these; that is checked on save.
             ListenerKind::Subscription | ListenerKind::Kafka => continue,
         };

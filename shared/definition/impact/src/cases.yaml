@@ -380,3 +380,19 @@ an MCP tool is renamed:
   findings:
     - breaking, the tool list is removed.
     - the tool search is added.
+consent moves to another cluster:
+  before: &consent {listeners: [{type: route, allow: [{cluster: eu, namespaces: [shop]}]}]}
+  after: {listeners: [{type: route, allow: [{cluster: us, namespaces: [shop]}]}]}
+  findings:
+    - breaking, routes of the namespace shop in the cluster eu can no longer name the API.
+    - routes of the namespace shop in the cluster us can now name the API.
+every namespace gets consent:
+  before: *consent
+  after: &all-namespaces {listeners: [{type: route, allow: [{cluster: EU, namespaces: ["*"]}]}]}
+  findings:
+    - routes of unlisted namespaces in the cluster eu can now name the API.
+consent narrows to one namespace:
+  before: *all-namespaces
+  after: *consent
+  findings:
+    - breaking, routes of unlisted namespaces in the cluster eu can no longer name the API.

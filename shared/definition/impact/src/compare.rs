@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use crate::{
     change::{Change, ClosedPlan, Running},
-    dependencies, entrypoints,
+    consent, dependencies, entrypoints,
     finding::{Clients, Finding, FindingKind, Subject},
     plans::{self, ServedPlans},
     routes, steps, tenants,
@@ -72,11 +72,9 @@ fn compare(before: Running<'_>, after: Running<'_>, closed: &[ClosedPlan]) -> Ve
     let transitions = plans::transitions(&old, &new);
     let mut found = plans::compare(&old, &new, closed);
     found.extend(plans::compare_order(&old, &new, &transitions));
-    found.extend(routes::compare(
-        before.api,
-        after,
-        new.keyless().next().is_some(),
-    ));
+    let is_keyless = new.keyless().next().is_some();
+    found.extend(routes::compare(before.api, after, is_keyless));
+    found.extend(consent::compare(before.api, after.api, is_keyless));
     found.extend(entrypoints::compare(before.api, after.api));
     found.extend(tenants::compare(before.api, after.api));
     if transitions

@@ -8,6 +8,7 @@
 
 mod change;
 mod compare;
+mod consent;
 mod dependencies;
 mod entrypoints;
 mod finding;

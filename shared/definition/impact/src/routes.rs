@@ -168,7 +168,7 @@ fn routes(api: &Api) -> Vec<Route<'_>> {
                     kafka.servers.as_slice(),
                 );
             }
-            Listener::Subscription(_) => {}
+            Listener::Subscription(_) | Listener::Route(_) => {}
         }
     }
     routes

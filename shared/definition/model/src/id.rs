@@ -58,6 +58,20 @@ counters! {
     DeploymentNumber,
 }
 
+/// What [`is_dns_label`] accepts, for messages.
+pub(crate) const DNS_LABEL: &str =
+    "a DNS label: at most 63 lower-case letters, digits and inner hyphens";
+
+/// Returns whether `text` is a label of RFC 1123 in lower case, as the name of a Kubernetes namespace is.
+pub(crate) fn is_dns_label(text: &str) -> bool {
+    (1..=63).contains(&text.len())
+        && text
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'))
+        && !text.starts_with('-')
+        && !text.ends_with('-')
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -24,6 +24,7 @@ pub mod edge_requirement;
 mod edition;
 mod error_kind;
 pub mod field_docs;
+pub mod gateway;
 mod id;
 pub mod ignored_tenants;
 pub mod kind;

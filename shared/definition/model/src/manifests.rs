@@ -2,8 +2,8 @@
 
 pub use crate::document::API_VERSION;
 use crate::{
-    Kind, access, alert, api, asset, category, certificate, dashboard, document, media, notifier,
-    page, portal, ruleset,
+    Kind, access, alert, api, asset, category, certificate, dashboard, document, gateway, media,
+    notifier, page, portal, ruleset,
     schema::{
         Field,
         Shape::{Any, Map, Text},
@@ -26,6 +26,8 @@ pub const SPECS: &[(Kind, Field)] = &[
     (Kind::Dictionary, spec(asset::fields::dictionary::SHAPE, "Values that the expressions of all APIs can read.")),
     (Kind::Organization, spec(asset::fields::organization::SHAPE, "The flows that run for every API.")),
     (Kind::Certificate, spec(certificate::fields::certificate::SHAPE, "A TLS certificate that edges serve: uploaded, read from a secret provider, or ordered by ACME.")),
+    (Kind::Gateway, spec(gateway::ports::routing_gateway::SHAPE, "Ports that the edges of one sharding tag open for routes.")),
+    (Kind::Route, spec(gateway::route::gateway_route::SHAPE, "Rules that send the requests of a gateway to backends, and can run the plans of an API.")),
     (Kind::Application, spec(document::consumer_fields::application::SHAPE, "A client, which subscribes to plans.")),
     (Kind::Environment, spec(access::kinds::environment::SHAPE, "A separate set of APIs and edges, with its settings.")),
     (Kind::User, spec(access::manifests::user::SHAPE, "The account of a user, without a password.")),

@@ -50,7 +50,7 @@ impl Scope {
             ],
             Self::Environment => &[
                 P::Alert, P::Api, P::ApiHeader, P::Application, P::Audit, P::Category, P::ClientRegistrationProvider,
-                P::Dashboard, P::Dictionary, P::Documentation, P::Entrypoint, P::Group, P::IdentityProviderActivation,
+                P::Dashboard, P::Dictionary, P::Documentation, P::Entrypoint, P::Gateway, P::Group, P::IdentityProviderActivation,
                 P::Instance, P::Integration, P::Message, P::Metadata, P::Notification, P::Platform, P::QualityRule,
                 P::Settings, P::SharedPolicyGroup, P::Tag, P::Tenant, P::Theme, P::TopApis,
             ],
@@ -89,6 +89,7 @@ pub enum Permission {
     Entrypoint,
     Environment,
     Event,
+    Gateway,
     GatewayDefinition,
     Group,
     Health,

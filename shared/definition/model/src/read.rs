@@ -317,43 +317,57 @@ impl<'a> JsonCursor<'a> {
             .collect()
     }
 
-    /// Reads the boolean field `name`.
-    pub(crate) fn flag(&self, name: &str, default: bool) -> bool {
-        let Some(field) = self.field(name) else {
-            return default;
-        };
-        match field.value {
-            Value::Bool(flag) => *flag,
-            Value::Number(number) if !number.is_f64() => number.as_i64() != Some(0),
-            Value::String(text) if text.trim().is_empty() => default,
-            Value::String(text) if text.eq_ignore_ascii_case("true") => true,
-            Value::String(text) if text.eq_ignore_ascii_case("false") => false,
+    /// Returns the field `name`, unless it is a blank text.
+    fn filled_field(&self, name: &str) -> Option<JsonCursor<'a>> {
+        self.field(name).filter(|field| {
+            field
+                .value
+                .as_str()
+                .is_none_or(|text| !text.trim().is_empty())
+        })
+    }
+
+    /// The value as a boolean.
+    pub(crate) fn as_flag(&self) -> Option<bool> {
+        match self.value {
+            Value::Bool(flag) => Some(*flag),
+            Value::Number(number) if !number.is_f64() => Some(number.as_i64() != Some(0)),
+            Value::String(text) if text.eq_ignore_ascii_case("true") => Some(true),
+            Value::String(text) if text.eq_ignore_ascii_case("false") => Some(false),
             _ => {
-                field.fail("true or false");
-                default
+                self.fail("true or false");
+                None
             }
         }
     }
 
-    /// Reads the integer field `name`, which must be in `range`.
-    pub(crate) fn integer(&self, name: &str, range: RangeInclusive<i64>, default: i64) -> i64 {
+    /// Reads the boolean field `name`.
+    pub(crate) fn flag(&self, name: &str, default: bool) -> bool {
+        self.filled_field(name)
+            .and_then(|field| field.as_flag())
+            .unwrap_or(default)
+    }
+
+    /// The value as an integer, which must be in `range`.
+    pub(crate) fn as_integer(&self, range: RangeInclusive<i64>) -> Option<i64> {
         let (min, max) = range.into_inner();
-        let Some(field) = self.field(name) else {
-            return default;
-        };
-        let number = match field.value {
+        let number = match self.value {
             Value::Number(number) => number.as_i64().or_else(|| exact_integer(number.as_f64())),
-            Value::String(text) if text.trim().is_empty() => return default,
             Value::String(text) => text.trim().parse().ok(),
             _ => None,
         };
-        match number {
-            Some(number) if (min..=max).contains(&number) => number,
-            _ => {
-                field.fail(format!("a whole number from {min} to {max}"));
-                default
-            }
+        let number = number.filter(|number| (min..=max).contains(number));
+        if number.is_none() {
+            self.fail(format!("a whole number from {min} to {max}"));
         }
+        number
+    }
+
+    /// Reads the integer field `name`, which must be in `range`.
+    pub(crate) fn integer(&self, name: &str, range: RangeInclusive<i64>, default: i64) -> i64 {
+        self.filled_field(name)
+            .and_then(|field| field.as_integer(range))
+            .unwrap_or(default)
     }
 
     /// Reads the unsigned field `name`, which must be in `range`.

@@ -130,7 +130,7 @@ fn the_reference_of_fields_is_current() {
 #[test]
 fn the_reference_of_permissions_is_current() {
     let mut page = "# Permissions\n\nA [role](../guides/users-and-roles.md) has one scope, and gives some of the letters `C`, `R`, `U` and `D` for each \
-                    permission of that scope.\nThe names are Gravitee's, and those of features that Tidegate lacks have no effect.\n\n\
+                    permission of that scope.\nThe names other than `GATEWAY` are Gravitee's, and those of features that Tidegate lacks have no effect.\n\n\
                     | Scope | Permissions |\n| --- | --- |\n"
         .to_owned();
     for scope in [

@@ -101,7 +101,7 @@ impl<'a> Served<'a> {
         let snippets = self.api.listeners.iter().flat_map(|one| match one {
             Listener::Http(http) => curl::snippets(&gateways, http, security),
             Listener::Kafka(kafka) => kafka_client::snippets(&gateways, kafka, security.kind),
-            Listener::Subscription(_) | Listener::Tcp(_) => Vec::new(),
+            Listener::Subscription(_) | Listener::Tcp(_) | Listener::Route(_) => Vec::new(),
         });
         let allowed = self.ai.as_ref().map(|ai| ai.allowed(plan));
         let (models, tools) = allowed.unwrap_or_default();

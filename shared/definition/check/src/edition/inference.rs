@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use tidegate_model::{
     api::{
-        ApiKind, HTTP_GET, HTTP_HEALTH_CHECK, HTTP_POST, HTTP_PROXY, KAFKA, LLM_PROXY, MCP_PROXY,
-        MOCK, MQTT5, NATIVE_KAFKA, RABBITMQ, SOLACE, SSE, TCP_HEALTH_CHECK, TCP_PROXY, WEBHOOK,
-        WEBSOCKET,
+        ApiKind, HTTP_GET, HTTP_HEALTH_CHECK, HTTP_POST, HTTP_PROXY, KAFKA, LLM_PROXY,
+        ListenerKind, MCP_PROXY, MOCK, MQTT5, NATIVE_KAFKA, RABBITMQ, SOLACE, SSE,
+        TCP_HEALTH_CHECK, TCP_PROXY, WEBHOOK, WEBSOCKET,
     },
     is_same_label,
     lenient::Lenient as _,
@@ -69,6 +69,10 @@ pub(super) fn complete_api(spec: &mut Value, api: ApiType) {
     fill(spec, "type", kind.as_str());
     fill(spec, "apiVersion", "1");
     for listener in items_mut(spec, "listeners") {
+        if is_route_listener(listener) {
+            fill(listener, "type", ListenerKind::Route.as_str());
+            continue;
+        }
         let is_push = items(listener, "entrypoints")
             .iter()
             .any(|one| Part::of(one).kind == Some(WEBHOOK));
@@ -90,6 +94,14 @@ pub(super) fn complete_api(spec: &mut Value, api: ApiType) {
         // Keeps the place for the edition's default: the canonical form takes an absent status as `staging`.
         fill(plan, "status", Value::Null);
         complete_selectors(plan, api);
+    }
+}
+
+/// Returns whether a listener has the type `route`, or implies it.
+pub(super) fn is_route_listener(listener: &Value) -> bool {
+    match Part::of(listener).kind {
+        Some(kind) => is_same_label(kind, ListenerKind::Route.as_str()),
+        None => has(listener, "allow") && !has(listener, "paths"),
     }
 }
 

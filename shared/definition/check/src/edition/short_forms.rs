@@ -11,7 +11,7 @@ use tidegate_model::{
 };
 use tidegate_policies::limits::short_form::{QUOTA, RATE_LIMIT};
 
-use super::inference::{api_type, complete_api, fill, has, items_mut};
+use super::inference::{api_type, complete_api, fill, has, is_route_listener, items, items_mut};
 
 lenient_structs! {
     struct FlowChoice<'a> {
@@ -126,6 +126,12 @@ impl Expansion {
     }
 
     fn target(&mut self, spec: &mut Value, api: ApiType) {
+        // Routes have their own backends.
+        if spec.get("target").is_none()
+            && matches!(items(spec, "listeners"), [only] if is_route_listener(only))
+        {
+            return;
+        }
         let fits = matches!(api, ApiType::Http | ApiType::Mcp);
         let targets = match self.replacing(spec, "target", "endpointGroups", fits) {
             None => return,

@@ -1,8 +1,8 @@
 //! Checks a document by itself, and takes the warnings that `tidegate/v2` does not allow as errors.
 
 use tidegate_model::{
-    Asset, Kind, Notice, NoticeCode, SourceDocument, Violation, declared_kinds::plain_kind,
-    document::unsupported, manifests::ineffective_settings,
+    Asset, Kind, Notice, NoticeCode, SourceDocument, Violation,
+    declared_kinds::manifest_violations, document::unsupported, manifests::ineffective_settings,
 };
 
 use crate::{api::check, asset::check_asset, limits::VIOLATIONS_MAX};
@@ -51,9 +51,7 @@ pub(super) fn findings(document: &SourceDocument) -> (Vec<Violation>, Vec<Notice
             };
             (violations, [asset.notices.clone(), notices].concat())
         }
-        SourceDocument::Manifest(manifest) => {
-            only(plain_kind(&manifest.kind).and_then(|kind| kind.read(manifest).err()))
-        }
+        SourceDocument::Manifest(manifest) => only(manifest_violations(manifest)),
         SourceDocument::Unsupported { kind, name } => only(Some(vec![unsupported(kind, name)])),
         SourceDocument::Application(_)
         | SourceDocument::Resource(_)

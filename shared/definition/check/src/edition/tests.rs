@@ -410,3 +410,34 @@ fn only_v2_rejects_an_ambiguous_number() {
     let (violation, line) = file("v2").violations.remove(0);
     assert_eq!((violation.path.as_str(), line), ("description", 4));
 }
+
+const CONSENT: &str = "listeners: [{allow: [{cluster: eu, namespaces: [shop]}]}], plans: [{name: p, security: api-key, quota: 9/day}]";
+
+fn error_paths(kind: &str, spec: &str) -> Vec<String> {
+    let found = parse_source("a.yaml", manifest(kind, spec).as_bytes()).unwrap_err();
+    found.into_iter().map(|one| one.path).collect()
+}
+
+#[test]
+fn an_api_for_routes_needs_only_consent_and_plans() {
+    let read = api(&format!("tags: [eu], {CONSENT}"));
+    assert_eq!(read["listeners"][0]["type"], "route");
+    let typed = tidegate_model::validate_api(&read, &[]).unwrap();
+    assert!(crate::undeployable(&read, &typed).is_empty());
+    assert!(tidegate_model::listener_claims(&typed).is_empty());
+}
+
+#[test]
+fn an_api_for_routes_has_their_tags_and_no_target() {
+    assert_eq!(
+        error_paths("Api", CONSENT),
+        ["listeners[0].allow[0].cluster"]
+    );
+    let with_target = format!("tags: [eu], target: 'http://a.test', {CONSENT}");
+    assert_eq!(error_paths("Api", &with_target), ["target"]);
+}
+
+#[test]
+fn the_name_of_a_gateway_begins_with_its_tag() {
+    assert_eq!(error_paths("Gateway", "tag: eu"), ["name"]);
+}

@@ -14,6 +14,7 @@ use super::{
     plan::Plan,
     property::Property,
     resource::Resource,
+    route_listener::RouteListener,
     settings::{self, Analytics, ApiServices, Failover, FlowExecution, ResponseTemplates},
 };
 use crate::{
@@ -149,6 +150,21 @@ impl Api {
     #[must_use]
     pub fn has_deprecation(&self) -> bool {
         self.deprecation.is_some() || self.plans.iter().any(|plan| plan.deprecation.is_some())
+    }
+
+    /// Returns its consent to routes.
+    #[must_use]
+    pub fn route_listener(&self) -> Option<&RouteListener> {
+        self.listeners.iter().find_map(|listener| match listener {
+            Listener::Route(route) => Some(route),
+            _ => None,
+        })
+    }
+
+    /// Returns whether only routes lead to it. It then needs no endpoints.
+    #[must_use]
+    pub fn has_only_routes(&self) -> bool {
+        matches!(self.listeners[..], [Listener::Route(_)])
     }
 
     /// Returns the first endpoint group, which receives requests unless a policy reroutes them.

@@ -2,7 +2,10 @@
 
 use serde_json::Value;
 
-use super::fields::{cors, dead_letters, entrypoint, http_path, listener};
+use super::{
+    fields::{cors, dead_letters, entrypoint, http_path, listener},
+    route_listener::RouteListener,
+};
 use crate::{
     limits,
     read::{JsonCursor, Label},
@@ -19,6 +22,8 @@ pub enum Listener {
     Tcp(TcpListener),
     /// Kafka with TLS, routed by SNI.
     Kafka(KafkaListener),
+    /// HTTP, through the routes that name the API.
+    Route(RouteListener),
 }
 
 /// An HTTP listener.
@@ -160,6 +165,8 @@ pub enum ListenerKind {
     Tcp,
     /// See [`Listener::Kafka`].
     Kafka,
+    /// See [`Listener::Route`].
+    Route,
 }
 
 impl Label for ListenerKind {
@@ -168,6 +175,7 @@ impl Label for ListenerKind {
         ("subscription", Self::Subscription),
         ("tcp", Self::Tcp),
         ("kafka", Self::Kafka),
+        ("route", Self::Route),
     ];
 }
 
@@ -188,6 +196,7 @@ impl Listener {
             Self::Subscription(_) => ListenerKind::Subscription,
             Self::Tcp(_) => ListenerKind::Tcp,
             Self::Kafka(_) => ListenerKind::Kafka,
+            Self::Route(_) => ListenerKind::Route,
         }
     }
 
@@ -199,6 +208,7 @@ impl Listener {
             Self::Subscription(listener) => &listener.entrypoints,
             Self::Tcp(listener) => &listener.entrypoints,
             Self::Kafka(listener) => &listener.entrypoints,
+            Self::Route(_) => &[],
         }
     }
 
@@ -240,6 +250,7 @@ impl Listener {
                 servers,
                 entrypoints,
             }),
+            ListenerKind::Route => Self::Route(RouteListener::read(at)),
             ListenerKind::Tcp => Self::Tcp(TcpListener {
                 hosts: at.texts(&listener::hosts, limits::PATHS, limits::SHORT_TEXT),
                 servers,

@@ -23,6 +23,7 @@ mod message;
 mod plan;
 mod property;
 mod resource;
+mod route_listener;
 mod settings;
 mod steps;
 mod tcp_configuration;
@@ -76,6 +77,7 @@ pub use message::{
 pub use plan::{Plan, PlanMode, PlanSecurity, PlanStatus, SecurityKind};
 pub use property::Property;
 pub use resource::Resource;
+pub use route_listener::{RouteConsent, RouteListener};
 pub use settings::{
     Analytics, ApiServices, Failover, FlowExecution, FlowMode, ResponseTemplate, ResponseTemplates,
 };

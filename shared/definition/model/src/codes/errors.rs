@@ -153,6 +153,11 @@ codes! {
             => "Delete an environment first.",
     }
 
+    "Gateways and routes" {
+        ProtectedRequests = "PROTECTED_REQUESTS": "A rule with an API may match requests that a route of another namespace protects."
+            => "Use another host or path, or get the consent of that route's API.",
+    }
+
     "Deployments and rollouts" {
         ApiNotDeployable = "API_NOT_DEPLOYABLE": "The API's draft cannot be deployed."
             => "Correct the fields that the error lists.",

@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 use crate::violation::Violation;
 
 /// Field in which a canonical document keeps the `metadata` of a Tidegate manifest.
-pub(super) const METADATA: &str = "x-tidegate-metadata";
+pub(crate) const METADATA: &str = "x-tidegate-metadata";
 const MANAGER: &str = "managedBy";
 
 /// Returns the manager of a canonical document, if any.

@@ -30,6 +30,7 @@ pub use formats::{
     entry_key, export, export_application, export_asset, native::API_VERSION, recognise,
 };
 pub use lines::Lines;
+pub(crate) use managed::METADATA;
 pub use managed::{clear_manager, managed_by, set_manager};
 pub use origins::Origins;
 pub(crate) use parse::parse_single;

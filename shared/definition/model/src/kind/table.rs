@@ -53,6 +53,8 @@ pub enum Kind {
     Dashboard,
     Portal,
     Certificate,
+    Gateway,
+    Route,
     Media,
     // Access.
     User,
@@ -89,6 +91,7 @@ pub enum Kind {
     PageRevision,
     PageTree,
     RolloutFigures,
+    RouteLock,
     Specification,
     UsedId,
 }
@@ -204,6 +207,8 @@ impl Kind {
             Self::Dashboard => document.manifest("Dashboard").guard(Environment(P::Dashboard)).read_by(everyone),
             Self::Portal => document.manifest("Portal").guard(Environment(P::Settings)),
             Self::Certificate => document.manifest("Certificate").guard(Environment(P::Settings)).per_api().audit(CERTIFICATE_VERBS),
+            Self::Gateway => document.manifest("Gateway").guard(Environment(P::Gateway)),
+            Self::Route => document.manifest("Route").guard(Environment(P::Gateway)),
             Self::Media => document.manifest("Media"),
 
             Self::User => global.manifest("User").guard(Organization(P::User)).audit(USER_VERBS),
@@ -226,7 +231,7 @@ impl Kind {
             Self::AlertHistory | Self::AlertStatus | Self::ExpiryNotice | Self::RolloutFigures => document.audit(&[]),
             Self::AuditExport | Self::Inbox | Self::MigrationRecord | Self::UsedId => global.audit(&[]),
             Self::AcceptedTerms | Self::AppliedManifest | Self::CertificateStatus | Self::InboxEvents | Self::MediaContent | Self::MediaLock | Self::Notification
-            | Self::PageOutline | Self::PageRevision | Self::PageTree | Self::Specification => document.guard(Derived).audit(&[]),
+            | Self::PageOutline | Self::PageRevision | Self::PageTree | Self::RouteLock | Self::Specification => document.guard(Derived).audit(&[]),
         }
     }
 }

@@ -163,6 +163,7 @@ impl Shape {
         let of = |container: &str, item: &Self| match item {
             Self::Any => container.to_owned(),
             Self::Text | Self::Scalar => format!("{container} of strings"),
+            Self::Integer(..) => format!("{container} of integers"),
             Self::Choice(_) | Self::Words(_) => format!("{container} of {}", item.describe()),
             _ => format!("{container} of objects"),
         };

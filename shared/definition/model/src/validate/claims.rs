@@ -148,7 +148,7 @@ fn claims_with_paths(api: &Api) -> Vec<(String, ListenerClaim)> {
                 };
                 claims.push((format!("{at}.host"), claim));
             }
-            Listener::Subscription(_) => {}
+            Listener::Subscription(_) | Listener::Route(_) => {}
         }
     }
     claims

@@ -16,7 +16,7 @@ use crate::{
 const SCHEMES: &[&str] = &["http", "https", "ws", "wss", "grpc", "grpcs"];
 
 pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationCollector) {
-    if root.list("endpointGroups", usize::MAX).is_empty() {
+    if root.list("endpointGroups", usize::MAX).is_empty() && !api.has_only_routes() {
         root.missing("endpointGroups", "at least one endpoint group");
     }
     if api.kind == ApiKind::Native && api.endpoint_groups.len() > 1 {

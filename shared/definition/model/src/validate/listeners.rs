@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, net::Ipv6Addr};
 
-use super::messages::is_token;
+use super::{consent, messages::is_token};
 use crate::{
     api::{Api, ApiKind, Entrypoint, HttpListener, Listener, ListenerKind, Qos},
     read::{JsonCursor, Label, ViolationCollector},
@@ -139,6 +139,7 @@ pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationColle
                     check_host(&kafka.host, &path, KAFKA_LABEL_BYTES_MAX, collector);
                 }
             }
+            Listener::Route(route) => consent::check(api, route, &path, collector),
             Listener::Subscription(_) => {}
         }
     }
@@ -146,7 +147,7 @@ pub(super) fn check(root: &JsonCursor<'_>, api: &Api, collector: &ViolationColle
 
 fn allowed_listeners(kind: ApiKind) -> &'static [ListenerKind] {
     match kind {
-        ApiKind::Proxy => &[ListenerKind::Http, ListenerKind::Tcp],
+        ApiKind::Proxy => &[ListenerKind::Http, ListenerKind::Tcp, ListenerKind::Route],
         ApiKind::Message => &[ListenerKind::Http, ListenerKind::Subscription],
         ApiKind::Native => &[ListenerKind::Kafka],
         ApiKind::LlmProxy | ApiKind::McpProxy => &[ListenerKind::Http],
@@ -154,7 +155,7 @@ fn allowed_listeners(kind: ApiKind) -> &'static [ListenerKind] {
 }
 
 fn check_entrypoints(api: &Api, listener: &Listener, path: &str, collector: &ViolationCollector) {
-    if listener.entrypoints().is_empty() {
+    if listener.entrypoints().is_empty() && listener.kind() != ListenerKind::Route {
         collector.report_text(format!("{path}.entrypoints"), "", "at least one entrypoint");
     }
     let mut seen = BTreeSet::new();

@@ -6,6 +6,7 @@ mod analytics;
 mod api;
 mod balancing;
 mod claims;
+mod consent;
 mod endpoints;
 mod flows;
 mod identity;

@@ -35,6 +35,16 @@ pub(super) const CHECKS_CREDENTIALS: Applies<'_> = If(&Condition {
     holds: |at| at.api_type() != Some(Tcp) || at.value == "key-less",
 });
 
+pub(super) const CALLS_ENDPOINTS: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "with a listener other than `route`, because a route has its own backends",
+    remedy: "Remove the setting, or add an `http` listener.",
+    holds: |at| {
+        at.document().listeners.first().kind != "route"
+            || bounded(at.document().listeners).any(|one| one.kind != "route")
+    },
+});
+
 pub(super) const HAS_TOKEN_PLAN: Applies<'_> = If(&Condition {
     code: NoticeCode::NoEffect,
     text: "with a `jwt` or `oauth2` plan",

@@ -20,7 +20,7 @@ const FAILURE_CLASS: Shape = one_of::<FailureClass>();
 
 object! {
     listener {
-        /// The protocol of the clients. `subscription` is for webhooks.
+        /// The protocol of the clients. `subscription` is for webhooks, and `route` lets routes name an HTTP proxy API.
         r#type: one_of::<ListenerKind>().required(),
         /// The paths, each with an optional virtual host, on which the API is served. The edge removes the matched path
         /// before it forwards a request.
@@ -36,9 +36,18 @@ object! {
         /// The port that clients are told to use. By default it is that of the edge.
         port: Integer(1, 65_535).applies(&[With("type", &["kafka"])]),
         /// The IDs of the edge's servers on which the API is served. By default it is served on all.
-        servers: TEXTS.applies(&[Unless("type", &["subscription"])]),
+        servers: TEXTS.applies(&[Unless("type", &["subscription", "route"])]),
         /// How clients use the API.
-        entrypoints: List(&entrypoint::SHAPE),
+        entrypoints: List(&entrypoint::SHAPE).applies(&[Unless("type", &["route"])]),
+        /// Whose routes can run the API's plans and flows.
+        allow: List(&route_consent::SHAPE).applies(&[With("type", &["route"])]),
+    }
+
+    route_consent {
+        /// The sharding tag of the routes, which must be among the API's `tags`.
+        cluster: Text.required(),
+        /// The namespaces of the routes, or `*` for all.
+        namespaces: TEXTS.required(),
     }
 
     http_path {

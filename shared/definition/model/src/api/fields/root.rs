@@ -2,7 +2,8 @@
 
 use super::{
     conditions::{
-        CHECKS_CREDENTIALS, IN_MESSAGE_APIS, LOGS_SOMETHING, NOT_IN_TCP, OVER_HTTP, REPEATS_WRITES,
+        CALLS_ENDPOINTS, CHECKS_CREDENTIALS, IN_MESSAGE_APIS, LOGS_SOMETHING, NOT_IN_TCP,
+        OVER_HTTP, REPEATS_WRITES,
     },
     flow, group, listener, property_service, traffic_split,
 };
@@ -40,7 +41,7 @@ object! {
         /// Where the API accepts clients. It has at most one listener of each type.
         listeners: List(&listener::SHAPE),
         /// Where requests go. The first group is the default.
-        endpointGroups: List(&group::SHAPE),
+        endpointGroups: List(&group::SHAPE).applies(&[CALLS_ENDPOINTS]),
         /// The ways in which clients get access.
         plans: List(&plan::SHAPE),
         /// The policies for all plans. They run after the flows of the plan.
@@ -58,7 +59,7 @@ object! {
         /// Divides the requests among several endpoint groups.
         trafficSplit: traffic_split::SHAPE,
         /// Retries on other endpoints, with a circuit breaker.
-        failover: failover::SHAPE.applies(&[OVER_HTTP, Enabled]),
+        failover: failover::SHAPE.applies(&[OVER_HTTP, CALLS_ENDPOINTS, Enabled]),
         /// Announces in every response that the API is being retired.
         deprecation: deprecation::SHAPE.applies(&[OVER_HTTP]),
         /// What is counted, logged and traced.

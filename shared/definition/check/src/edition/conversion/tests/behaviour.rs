@@ -42,6 +42,7 @@ pub(super) fn behaviour(canonical: &Value) -> Vec<String> {
             Listener::Subscription(one) => &mut one.entrypoints,
             Listener::Tcp(one) => &mut one.entrypoints,
             Listener::Kafka(one) => &mut one.entrypoints,
+            Listener::Route(_) => continue,
         };
         for one in entrypoints {
             one.configuration = match api.kind {

@@ -1,0 +1,179 @@
+//! The conditions of a rule, and their precedence.
+
+use percent_encoding::percent_decode_str;
+use regex::{Regex, RegexBuilder};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    declare::manifest_structs,
+    read,
+    validate::{Location, TEXT_MAX, Validate},
+};
+use crate::{
+    Violation,
+    schema::{
+        Shape::{List, Text},
+        flag, object,
+    },
+};
+
+const VALUE_MATCHES_MAX: usize = 16;
+const COMPILED_REGEX_BYTES_MAX: usize = 256 * 1024;
+
+manifest_structs! {
+    /// Conditions that a request must all satisfy.
+    pub struct Match => route_match {
+        /// Exactly one condition on the path. By default every path matches.
+        pub path: PathMatch => path: route_path::SHAPE,
+        /// The method. By default every method matches.
+        pub method: Option<String> => method: Text,
+        /// Up to 16 headers that the request must have.
+        pub headers: Vec<ValueMatch> => headers: List(&route_value::SHAPE),
+        /// Up to 16 query parameters that the request must have.
+        pub query: Vec<ValueMatch> => query: List(&route_value::SHAPE),
+    }
+
+    /// A condition on a header or a query parameter.
+    pub struct ValueMatch => route_value {
+        /// The name. Letter case counts for a query parameter, but not for a header.
+        pub name: String => name: Text.required(),
+        /// The whole value.
+        pub value: String => value: Text,
+        /// Whether `value` is a regular expression.
+        pub regex: bool => regex: flag(false),
+    }
+}
+
+/// A condition on the path.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum PathMatch {
+    /// The whole path.
+    Exact(String),
+    /// Its first segments. A last slash is ignored.
+    Prefix(String),
+    /// A pattern for [`compile_regex`].
+    Regex(String),
+}
+
+object! {
+    route_path {
+        /// The whole path.
+        exact: Text,
+        /// The first segments: `/a` and `/a/` match `/a` and `/a/b`, but not `/ab`.
+        prefix: Text,
+        /// A regular expression that matches the whole path.
+        regex: Text,
+    }
+}
+
+impl Default for PathMatch {
+    fn default() -> Self {
+        Self::Prefix("/".to_owned())
+    }
+}
+
+/// How specific a match is. The greater one wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Precedence {
+    path: PathPrecedence,
+    has_method: bool,
+    headers: u16,
+    query: u16,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+enum PathPrecedence {
+    Prefix { bytes: u16 },
+    Regex,
+    Exact,
+}
+
+impl Match {
+    /// Returns what makes it invalid, with paths relative to the match.
+    #[must_use]
+    pub fn violations(&self) -> Vec<Violation> {
+        read::violations(self, route_match::SHAPE)
+    }
+
+    /// Returns its order among the matches of one host.
+    #[must_use]
+    pub fn precedence(&self) -> Precedence {
+        let count = |length: usize| u16::try_from(length).unwrap_or(u16::MAX);
+        Precedence {
+            path: match &self.path {
+                PathMatch::Exact(_) => PathPrecedence::Exact,
+                PathMatch::Regex(_) => PathPrecedence::Regex,
+                PathMatch::Prefix(prefix) => PathPrecedence::Prefix {
+                    bytes: count(prefix.trim_end_matches('/').len()),
+                },
+            },
+            has_method: self.method.is_some(),
+            headers: count(self.headers.len()),
+            query: count(self.query.len()),
+        }
+    }
+}
+
+/// Compiles a pattern that must match a whole value.
+///
+/// # Errors
+/// Fails if it is invalid, or takes more than 256 KiB.
+pub fn compile_regex(pattern: &str) -> Result<Regex, regex::Error> {
+    let build = |pattern: &str| {
+        RegexBuilder::new(pattern)
+            .size_limit(COMPILED_REGEX_BYTES_MAX)
+            .build()
+    };
+    // A pattern such as `a)|(b` would escape the anchors.
+    build(pattern)?;
+    build(&format!("^(?:{pattern})$"))
+}
+
+impl Validate for Match {
+    fn validate(&self, at: &Location<'_>) {
+        match &self.path {
+            PathMatch::Exact(path) => check_path(&at.field("path.exact"), path),
+            PathMatch::Prefix(path) => check_path(&at.field("path.prefix"), path),
+            PathMatch::Regex(pattern) => check_regex(&at.field("path.regex"), pattern),
+        }
+        if let Some(method) = &self.method {
+            at.field("method").token(method);
+        }
+        at.each("headers", &self.headers, VALUE_MATCHES_MAX);
+        at.each("query", &self.query, VALUE_MATCHES_MAX);
+    }
+}
+
+impl Validate for ValueMatch {
+    fn validate(&self, at: &Location<'_>) {
+        at.field("name").token(&self.name);
+        match self.regex {
+            true => check_regex(&at.field("value"), &self.value),
+            false => at.field("value").header_value(&self.value),
+        }
+    }
+}
+
+fn check_path(at: &Location<'_>, path: &str) {
+    at.url_path(path);
+    let decoded = percent_decode_str(path).decode_utf8_lossy();
+    let is_normal =
+        !path.contains("//") && !decoded.split('/').any(|one| matches!(one, "." | ".."));
+    at.require(
+        is_normal,
+        path,
+        "a path without `//` and the segments `.` and `..`",
+    );
+}
+
+fn check_regex(at: &Location<'_>, pattern: &str) {
+    if at.at_most(pattern.chars().count(), TEXT_MAX, "characters")
+        && let Err(error) = compile_regex(pattern)
+    {
+        // The earlier lines repeat the pattern.
+        let message = error.to_string();
+        let cause = message.lines().next_back().unwrap_or_default();
+        at.fail(cause.trim_start_matches("error: "), "a regular expression");
+    }
+}
