@@ -11,7 +11,7 @@ if [ "$purpose" != build ]; then
     needed="$needed nginx:nginx-light h2load:nghttp2-client kcat:kcat"
 fi
 if [ "$purpose" = all ]; then
-    needed="$needed wrk:wrk redis-server:redis-server slapd:slapd knotd:knot jq:jq"
+    needed="$needed wrk:wrk redis-server:redis-server slapd:slapd knotd:knot jq:jq pgrep:procps"
     # XSLT and XML Schema are compared with these.
     needed="$needed xsltproc:xsltproc xmllint:libxml2-utils"
     # The networks of chaos tests and of the Kubernetes test cluster.

@@ -26,7 +26,7 @@ const START_TIMEOUT: Duration = Duration::from_secs(300);
 const API_PORT: u16 = 6443;
 const ETCD_CLIENT_PORT: u16 = 2379;
 const ETCD_PEER_PORT: u16 = 2380;
-pub(crate) const ADMIN_TOKEN: &str = "test-admin";
+const ADMIN_TOKEN: &str = "test-admin";
 pub(crate) const SERVICE_RANGE: &str = "10.0.0.0/24";
 const RBAC: &str = "/apis/rbac.authorization.k8s.io/v1";
 
@@ -70,6 +70,22 @@ impl Kubernetes {
             address: (host, API_PORT).into(),
             directory: directory.to_owned(),
         }
+    }
+
+    pub(crate) fn with_port(mut self, port: u16) -> Self {
+        self.address.set_port(port);
+        self
+    }
+
+    /// Writes the file `kubeconfig` of an administrator to the server's directory, and returns its path.
+    pub(crate) fn write_kubeconfig(&self) -> anyhow::Result<PathBuf> {
+        let config = json!({"apiVersion": "v1", "kind": "Config", "current-context": "test",
+            "clusters": [{"name": "test", "cluster": {"server": self.url(), "certificate-authority": self.ca_file()}}],
+            "users": [{"name": "admin", "user": {"token": ADMIN_TOKEN}}],
+            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}]});
+        let file = self.directory.join("kubeconfig");
+        fs::write(&file, config.to_string())?;
+        Ok(file)
     }
 
     /// Returns the URL of the server.

@@ -3,6 +3,7 @@
 
 mod broker;
 pub mod callback;
+pub mod gateway_api;
 pub mod gravitee;
 pub mod http;
 mod install;
@@ -37,7 +38,7 @@ pub use process::children;
 pub use server::Server;
 pub use soap::SoapServer;
 pub use system::{CommandOutput, EdgeAddresses, Stopped, System};
-pub use test_cluster::{Image, TestCluster};
+pub use test_cluster::{Image, SecondApiServer, TestCluster};
 pub use test_run::once_per_run;
 pub use traffic::Traffic;
 pub use upstream::Upstream;

@@ -52,8 +52,27 @@ fn pods_run_as_in_kubernetes() -> anyhow::Result<()> {
         )?;
         containers_are_confined(cluster)?;
         secrets_follow_changes_and_roles(cluster)?;
-        claims_outlast_restarts_and_pods(cluster)
+        claims_outlast_restarts_and_pods(cluster)?;
+        load_balancers_get_requested_addresses(cluster)
     })
+}
+
+fn load_balancers_get_requested_addresses(cluster: &TestCluster) -> anyhow::Result<()> {
+    let usable = TestCluster::STATIC_ADDRESS.to_string();
+    for (requested, expected) in [
+        (TestCluster::ADDRESS, ""),
+        (TestCluster::STATIC_ADDRESS, usable.as_str()),
+    ] {
+        cluster.sh(&format!(
+            "kubectl patch service web -p 'spec: {{loadBalancerIP: {requested}}}'"
+        ))?;
+        await_output(
+            cluster,
+            "kubectl get service web -o jsonpath={..ingress[*].ip}",
+            expected,
+        )?;
+    }
+    Ok(())
 }
 
 fn containers_are_confined(cluster: &TestCluster) -> anyhow::Result<()> {

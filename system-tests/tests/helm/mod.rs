@@ -1,6 +1,6 @@
 //! The Helm chart, against a real Kubernetes API server. Pods run only in the tests of `cluster`.
 
-mod cluster;
+pub(crate) mod cluster;
 mod installation;
 mod objects;
 mod pod;

@@ -1,7 +1,9 @@
 //! Starts the cluster around a test, and reports its state if the test fails.
 
 use std::{
-    env, fs,
+    env,
+    ffi::OsStr,
+    fs,
     net::{Ipv4Addr, UdpSocket},
     os::unix::fs::symlink,
     panic::{AssertUnwindSafe, catch_unwind},
@@ -25,8 +27,9 @@ use super::{
     node::{NODE_NAME, Node, log_event},
     objects::Objects,
     reconcile,
+    second_server::SecondApiServer,
 };
-use crate::{Kubernetes, TEST_TIMEOUT, eventually, installed, kubernetes::ADMIN_TOKEN};
+use crate::{Kubernetes, TEST_TIMEOUT, eventually, installed};
 
 const CLIENTS: [&str; 2] = ["helm", "kubectl"];
 /// With the feature gate, the API server would translate the WebSocket of `kubectl exec` to SPDY.
@@ -52,6 +55,8 @@ pub struct TestCluster {
 impl TestCluster {
     /// The address of the node.
     pub const ADDRESS: Ipv4Addr = NODE_ADDRESS;
+    /// A `loadBalancerIP` that is free: the addresses of other load balancers end as their cluster IPs do, above 16.
+    pub const STATIC_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 10);
 
     /// Calls `test` with a new cluster. All its processes and files end with the test, even with a killed one.
     ///
@@ -65,10 +70,8 @@ impl TestCluster {
         test: impl FnOnce(&Self) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         if !isolation::is_inside() {
-            for tool in CLIENTS.into_iter().chain(["kubernetes"]) {
-                installed(tool)?;
-            }
-            return isolation::run_inside();
+            install_tools()?;
+            return isolation::run_test();
         }
         let cluster = Self::start(images)?;
         catch_unwind(AssertUnwindSafe(|| test(&cluster)))
@@ -77,6 +80,45 @@ impl TestCluster {
                 let report = cluster.report().unwrap_or_else(|error| error.to_string());
                 anyhow!("{report}\n{error:#}")
             })
+    }
+
+    /// Runs this program again with `arguments`, in namespaces where it can call [`TestCluster::run`] although it is no
+    /// test. Returns its standard output. It cannot install tools there.
+    ///
+    /// # Errors
+    /// Fails if the program does.
+    pub fn isolate(arguments: &[&str]) -> anyhow::Result<String> {
+        install_tools()?;
+        isolation::run_program(arguments)
+    }
+
+    /// Starts the API server of another cluster.
+    ///
+    /// # Errors
+    /// Fails if it does not start, or has been started before.
+    pub fn second_api_server(&self) -> anyhow::Result<SecondApiServer> {
+        SecondApiServer::start()
+    }
+
+    /// Returns the directory with the logs of containers. The report of a failed test has the end of each file in it.
+    #[must_use]
+    pub fn logs(&self) -> PathBuf {
+        Path::new(STATE).join("logs")
+    }
+
+    /// Writes the logs of all later containers to a directory that outlasts the cluster.
+    ///
+    /// # Errors
+    /// Fails if the directory cannot be created.
+    pub fn keep_logs(&self, directory: &Path) -> anyhow::Result<()> {
+        fs::create_dir_all(directory)?;
+        output(
+            Command::new("mount")
+                .arg("--bind")
+                .arg(directory)
+                .arg(self.logs()),
+        )
+        .map(drop)
     }
 
     /// Returns the API server.
@@ -105,15 +147,24 @@ impl TestCluster {
     /// # Errors
     /// Fails at the first failing command, or after ten minutes.
     pub fn sh(&self, script: &str) -> anyhow::Result<String> {
-        let mut bash = Command::new("timeout");
-        bash.args(["10m", "bash", "-euo", "pipefail", "-c", script])
+        let mut bash = self.command("timeout");
+        bash.args(["10m", "bash", "-euo", "pipefail", "-c", script]);
+        let text = output(&mut bash).with_context(|| script.to_owned())?;
+        Ok(text.trim().to_owned())
+    }
+
+    /// Returns a command with the directory and the variables of scripts.
+    #[must_use]
+    pub fn command(&self, program: impl AsRef<OsStr>) -> Command {
+        let path = env::var("PATH").unwrap_or_default();
+        let mut command = Command::new(program);
+        command
             .current_dir(self.home())
             .env_clear()
             .env("HOME", self.home())
             .env("KUBECONFIG", kubeconfig())
-            .env("PATH", format!("{STATE}/bin:{}", env::var("PATH")?));
-        let text = output(&mut bash).with_context(|| script.to_owned())?;
-        Ok(text.trim().to_owned())
+            .env("PATH", format!("{STATE}/bin:{path}"));
+        command
     }
 
     fn start(images: &[Image]) -> anyhow::Result<Self> {
@@ -122,11 +173,7 @@ impl TestCluster {
         let directory = Path::new(STATE).join("api");
         let api = Kubernetes::at(NODE_ADDRESS, &directory);
         let mut processes = Vec::from(api.start(API_FLAGS)?);
-        let config = json!({"apiVersion": "v1", "kind": "Config", "current-context": "test",
-            "clusters": [{"name": "test", "cluster": {"server": api.url(), "certificate-authority": api.ca_file()}}],
-            "users": [{"name": "admin", "user": {"token": ADMIN_TOKEN}}],
-            "contexts": [{"name": "test", "context": {"cluster": "test", "user": "admin"}}]});
-        fs::write(kubeconfig(), config.to_string())?;
+        api.write_kubeconfig()?;
         start_node(&api, images)?;
         let log = || fs::read_to_string(directory.join("log")).unwrap_or_default();
         processes.extend(start_controllers(&api).with_context(log)?);
@@ -141,7 +188,7 @@ impl TestCluster {
     }
 
     fn report(&self) -> anyhow::Result<String> {
-        let files = fs::read_dir(Path::new(STATE).join("logs"))?.map(|file| Ok(file?.path()));
+        let files = fs::read_dir(self.logs())?.map(|file| Ok(file?.path()));
         let mut files = files.collect::<anyhow::Result<Vec<_>>>()?;
         files.sort();
         let logs = output(
@@ -159,6 +206,13 @@ impl TestCluster {
             objects.unwrap_or_else(|error| format!("{error:#}"))
         ))
     }
+}
+
+fn install_tools() -> anyhow::Result<()> {
+    for tool in CLIENTS.into_iter().chain(["kubernetes"]) {
+        installed(tool)?;
+    }
+    Ok(())
 }
 
 fn kubeconfig() -> String {

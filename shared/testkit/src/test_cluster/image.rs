@@ -53,6 +53,33 @@ impl Mount {
 }
 
 impl Image {
+    /// Returns the image that `deploy/Dockerfile` makes of the programs in a folder.
+    #[must_use]
+    pub fn tidegate(tag: &str, programs: &Path) -> Self {
+        Self {
+            name: format!("registry.example.com/tidegate:{tag}"),
+            programs: ["tidegate", "tidegate-control", "tidegate-edge"]
+                .map(|name| programs.join(name))
+                .into(),
+            entrypoint: Vec::new(),
+            user: 10001,
+            home: "/var/lib/tidegate".to_owned(),
+        }
+    }
+
+    /// Returns an image whose entrypoint is its only program.
+    #[must_use]
+    pub fn of_program(name: &str, program: &Path) -> Self {
+        let command = program.file_name().unwrap_or_default().to_string_lossy();
+        Self {
+            name: name.to_owned(),
+            programs: vec![program.to_owned()],
+            entrypoint: vec![command.into_owned()],
+            user: 1000,
+            home: "/".to_owned(),
+        }
+    }
+
     /// Returns the mounts that make up the image. It creates the directory `bin` for the programs' mount points.
     pub(super) fn mounts(&self, bin: &Path) -> anyhow::Result<Vec<Mount>> {
         fs::create_dir_all(bin)?;

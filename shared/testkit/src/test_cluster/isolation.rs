@@ -22,25 +22,30 @@ pub(super) fn is_inside() -> bool {
 }
 
 /// Runs the test of the calling thread inside the namespaces, and returns its result.
-pub(super) fn run_inside() -> anyhow::Result<()> {
+pub(super) fn run_test() -> anyhow::Result<()> {
     let thread = thread::current();
     let test = thread.name().context("not the thread of a test")?;
+    let report = run_program(&[test, "--exact", "--include-ignored", "--nocapture"])?;
+    ensure!(report.contains(" 1 passed"), "{test} did not run: {report}");
+    Ok(())
+}
+
+/// Runs this program inside the namespaces, and returns its standard output.
+pub(super) fn run_program(arguments: &[&str]) -> anyhow::Result<String> {
     output(Command::new("unshare").args(["--net", "true"])).context("a test cluster needs root")?;
     let mut command = Command::new("setpriv");
     command
         .args(["--pdeathsig=KILL", "unshare", "--kill-child"])
         .args(["--net", "--pid", "--mount-proc", "--propagation=private"])
         .arg(env::current_exe()?)
-        .args([test, "--exact", "--include-ignored", "--nocapture"])
+        .args(arguments)
         .env(MARKER, "1")
         .env("PATH", env::var("PATH")? + ":/usr/sbin:/sbin")
         .stderr(process::Stdio::inherit());
     for proxy in ["http_proxy", "https_proxy", "all_proxy"] {
         command.env_remove(proxy).env_remove(proxy.to_uppercase());
     }
-    let report = output(&mut command)?;
-    ensure!(report.contains(" 1 passed"), "{test} did not run: {report}");
-    Ok(())
+    output(&mut command)
 }
 
 /// Creates [`STATE`], and gives this process a private `/etc` with the given `resolv.conf`.

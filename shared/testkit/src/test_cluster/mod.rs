@@ -28,7 +28,9 @@ mod pod;
 mod probe;
 mod process;
 mod reconcile;
+mod second_server;
 mod volumes;
 
 pub use cluster::TestCluster;
 pub use image::Image;
+pub use second_server::SecondApiServer;

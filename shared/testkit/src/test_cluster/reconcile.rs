@@ -2,6 +2,7 @@
 
 use std::{
     collections::HashMap,
+    net::Ipv4Addr,
     sync::Arc,
     thread::{self, JoinHandle},
 };
@@ -70,21 +71,41 @@ fn provide(objects: &Objects) -> anyhow::Result<()> {
         }
     }
     for service in objects.services.state() {
-        if let Some(cluster_address) = pending_load_balancer(&service) {
-            let address = load_balancer_address(cluster_address.parse()?);
-            objects.set_status(
-                &*service,
-                &json!({"loadBalancer": {"ingress": [{"ip": address}]}}),
-            )?;
+        let wanted = wanted_address(&service);
+        if wanted != assigned_address(&service) {
+            let ingress = wanted.map(|address| json!([{"ip": address}]));
+            objects.set_status(&*service, &json!({"loadBalancer": {"ingress": ingress}}))?;
         }
     }
     Ok(())
 }
 
-/// Returns the cluster IP of a Service that waits for its load balancer.
-fn pending_load_balancer(service: &Service) -> Option<&str> {
-    let (spec, status) = (service.spec.as_ref()?, service.status.as_ref()?);
-    let is_pending = spec.type_.as_deref()? == "LoadBalancer"
-        && status.load_balancer.as_ref()?.ingress.is_none();
-    spec.cluster_ip.as_deref().filter(|_| is_pending)
+/// Returns the address that a load balancer should have. It gets none if it asks for one outside the range.
+fn wanted_address(service: &Service) -> Option<Ipv4Addr> {
+    let spec = service.spec.as_ref();
+    let spec = spec.filter(|it| it.type_.as_deref() == Some("LoadBalancer"))?;
+    match &spec.load_balancer_ip {
+        Some(requested) => requested
+            .parse()
+            .ok()
+            .filter(|it| load_balancer_address(*it) == *it),
+        None => spec
+            .cluster_ip
+            .as_ref()?
+            .parse()
+            .ok()
+            .map(load_balancer_address),
+    }
+}
+
+fn assigned_address(service: &Service) -> Option<Ipv4Addr> {
+    let balancer = service.status.as_ref()?.load_balancer.as_ref()?;
+    balancer
+        .ingress
+        .as_ref()?
+        .first()?
+        .ip
+        .as_ref()?
+        .parse()
+        .ok()
 }

@@ -12,23 +12,10 @@ use crate::{
     manual::page::block,
 };
 
-pub(super) const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+pub(crate) const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 pub(super) const CHART: &str = "deploy/helm/tidegate";
 /// A second tag of the programs under test.
 pub(super) const NEXT_TAG: &str = "next";
-
-/// Returns the image that `deploy/Dockerfile` makes of the programs in a folder.
-pub(super) fn image(tag: &str, programs: &Path) -> Image {
-    Image {
-        name: format!("registry.example.com/tidegate:{tag}"),
-        programs: ["tidegate", "tidegate-control", "tidegate-edge"]
-            .map(|name| programs.join(name))
-            .into(),
-        entrypoint: Vec::new(),
-        user: 10001,
-        home: "/var/lib/tidegate".to_owned(),
-    }
-}
 
 /// Returns the commands below a heading of the guide.
 pub(super) fn guide(heading: &str) -> anyhow::Result<String> {
@@ -40,7 +27,7 @@ pub(super) fn guide(heading: &str) -> anyhow::Result<String> {
 }
 
 /// Repeats `attempt` until it succeeds. It pauses in between, because most attempts start a program.
-pub(super) fn retry<T>(
+pub(crate) fn retry<T>(
     what: &str,
     mut attempt: impl FnMut() -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
@@ -51,20 +38,21 @@ pub(super) fn retry<T>(
     })
 }
 
-pub(super) struct Operator<'a> {
-    cluster: &'a TestCluster,
+pub(crate) struct Operator<'a> {
+    pub(crate) cluster: &'a TestCluster,
     upstream: Upstream,
 }
 
 impl Operator<'_> {
     /// As [`TestCluster::run`], with the programs under test besides `images`.
-    pub(super) fn run(
+    pub(crate) fn run(
         images: &[Image],
         test: impl FnOnce(&Operator<'_>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
         let program = Path::new(&*TIDEGATE);
         let programs = program.parent().context("the program has no folder")?;
-        let current = [env!("CARGO_PKG_VERSION"), NEXT_TAG].map(|tag| image(tag, programs));
+        let current =
+            [env!("CARGO_PKG_VERSION"), NEXT_TAG].map(|tag| Image::tidegate(tag, programs));
         TestCluster::run(&[&current, images].concat(), |cluster| {
             cluster.add_program(program)?;
             fs::write(
@@ -82,12 +70,12 @@ impl Operator<'_> {
         })
     }
 
-    pub(super) fn sh(&self, script: &str) -> anyhow::Result<String> {
+    pub(crate) fn sh(&self, script: &str) -> anyhow::Result<String> {
         self.cluster.sh(script)
     }
 
     /// Installs the chart with further `flags`, and logs in.
-    pub(super) fn install(&self, flags: &str) -> anyhow::Result<()> {
+    pub(crate) fn install(&self, flags: &str) -> anyhow::Result<()> {
         self.sh(&format!(
             "helm install tidegate {CHART} -f values.yaml --wait {flags}"
         ))?;
@@ -95,7 +83,7 @@ impl Operator<'_> {
     }
 
     /// Logs in with the Secret that the chart's job writes. Leaves the files `ca.pem` and `admin-token`.
-    pub(super) fn log_in(&self) -> anyhow::Result<()> {
+    pub(crate) fn log_in(&self) -> anyhow::Result<()> {
         self.sh(r"kubectl get secret tidegate-admin -o 'jsonpath={.data.ca\.pem}' | base64 -d > ca.pem
             kubectl get secret tidegate-admin -o 'jsonpath={.data.token}' | base64 -d > admin-token")?;
         self.log_in_with_files()

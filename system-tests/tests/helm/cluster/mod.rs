@@ -1,7 +1,7 @@
 //! The chart in a test cluster, where its pods run. Each test has its own cluster.
 
 mod failures;
-mod fixture;
+pub(crate) mod fixture;
 mod installation;
-mod traffic;
+pub(crate) mod traffic;
 mod upgrade;

@@ -13,7 +13,7 @@ use tidegate_testkit::http;
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Requests `path` on new connections until `operation` returns. Fails unless every response is 200.
-pub(super) fn without_failed_requests(
+pub(crate) fn without_failed_requests(
     address: SocketAddr,
     path: &str,
     operation: impl FnOnce() -> anyhow::Result<()>,
@@ -46,7 +46,7 @@ pub(super) fn without_failed_requests(
 }
 
 /// Fails unless the response is 200.
-pub(super) fn get(address: SocketAddr, path: &str) -> anyhow::Result<()> {
+pub(crate) fn get(address: SocketAddr, path: &str) -> anyhow::Result<()> {
     let response = http::get(address, path)?;
     ensure!(
         response.status == 200,

@@ -1,9 +1,12 @@
 //! Upgrades keep the cluster, and fail no request.
 
 use anyhow::{Context as _, ensure};
-use tidegate_testkit::released::{LATEST, latest_programs};
+use tidegate_testkit::{
+    Image,
+    released::{LATEST, latest_programs},
+};
 
-use super::fixture::{CHART, NEXT_TAG, Operator, REPOSITORY, guide, image, retry};
+use super::fixture::{CHART, NEXT_TAG, Operator, REPOSITORY, guide, retry};
 use crate::manual::page::substitute;
 
 #[test]
@@ -33,7 +36,8 @@ fn an_upgrade_and_the_deletion_of_each_pod_fail_no_request() -> anyhow::Result<(
 #[test]
 #[ignore = "starts a Kubernetes cluster, and builds the latest release"]
 fn the_released_chart_upgrades_in_place() -> anyhow::Result<()> {
-    Operator::run(&[image("released", &latest_programs()?)], |operator| {
+    let released = Image::tidegate("released", &latest_programs()?);
+    Operator::run(&[released], |operator| {
         install_by_released_notes(operator, "./released", "--set image.tag=released")?;
         let voters = operator.await_healthy()?;
         operator.under_traffic(|| {
