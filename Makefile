@@ -17,7 +17,7 @@ filtered_targets = $$(git grep --untracked -qFe '$(lastword $(subst ::, ,$(FILTE
 	&& echo --tests || echo --test system)
 # Tests wait about half of their time.
 export NEXTEST_TEST_THREADS ?= $(shell echo $$((2 * $$(nproc) + 1)))
-.PHONY: help new-report run-notice setup console screenshots build release package image run check test peers lint fmt fix bench phases instructions chaos fuzz doc docs
+.PHONY: help new-report run-notice setup console screenshots build release package image run check test peers conformance lint fmt fix bench phases instructions chaos fuzz doc docs
 
 help: ## Show this list
 	@grep -hE '^[a-z]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*## /\t/' | expand -t 14
@@ -98,6 +98,11 @@ peers: setup build ## Run the tests with slow third-party programs: restarts of 
 	RUSTDOCFLAGS="-D warnings" $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
 	@cargo xtask report
 
+conformance: setup build ## Run the conformance suite of the Kubernetes Gateway API (root); CONFORMANCE_FLAGS= are further flags of the suite
+	@echo 'The output of the suite and the logs of the pods go to target/conformance.'
+	$(step) conformance $(run_tests) --test system --profile conformance --run-ignored only
+	@cargo xtask report
+
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	$(step) format cargo fmt --all --check
 	$(huge_pages) $(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
@@ -116,9 +121,9 @@ fix: fmt ## Run every tool that rewrites files
 	cargo xtask docs
 	UPDATE_GENERATED=1 $(run_tests) --tests -E 'binary(/^(console_names|reference)$$/) | test(the_reference_page_is_current)'
 
-bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", "http filters", "http workers", policies, gravitee, kafka, kafka-writes, kafka-encryption, messages, webhooks, llm, neighbours, score, migration or "control PART…" for a part, soak for an hour of traffic
+bench: setup release ## Compare with peers on this machine; writes benches/results.md. SUBJECT=http, "http tracing", "http filters", "http workers", policies, gravitee, kafka, kafka-writes, kafka-encryption, messages, webhooks, llm, neighbours, gateway-api, score, migration or "control PART…" for a part, soak for an hour of traffic
 	sh tools/setup-peers.sh
-	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" "http filters" "http workers" policies gravitee kafka kafka-writes kafka-encryption messages webhooks llm neighbours score migration control); do \
+	for subject in $(if $(SUBJECT),"$(SUBJECT)",http "http tracing" "http filters" "http workers" policies gravitee kafka kafka-writes kafka-encryption messages webhooks llm neighbours gateway-api score migration control); do \
 		$${CARGO_TARGET_DIR:-target}/release/tidegate-benches $$subject || exit 1; done
 
 phases: setup ## Measure the phases of a request, and 10,000 APIs on one edge

@@ -15,6 +15,7 @@ mod command_line;
 mod contract;
 mod definitions;
 mod edges;
+mod gateway_api;
 mod helm;
 mod imports;
 mod kafka;

@@ -1,0 +1,88 @@
+//! The official conformance suite, against the Helm chart. `make conformance` runs it.
+
+use std::{
+    env,
+    fs::{self, File},
+    path::Path,
+    process::ExitStatus,
+};
+
+use anyhow::ensure;
+use tidegate_testkit::{
+    TestCluster,
+    gateway_api::{Channel, GatewayApi},
+};
+
+use crate::helm::cluster::fixture::{Operator, REPOSITORY};
+
+/// Further flags of the suite, separated by spaces. The report of such a run is not published.
+const FLAGS_VARIABLE: &str = "CONFORMANCE_FLAGS";
+/// Gets `suite.log`, `report.yaml`, the final `objects.yaml`, and the logs of containers in `pods`.
+const OUTPUT: &str = "target/conformance";
+const PUBLISHED_REPORT: &str = "docs/reference/gateway-api-report.yaml";
+
+#[test]
+#[ignore = "runs the conformance suite in a Kubernetes cluster"]
+fn the_official_suite_passes() -> anyhow::Result<()> {
+    let tools = GatewayApi::installed()?;
+    let flags = env::var(FLAGS_VARIABLE).unwrap_or_default();
+    let output = Path::new(REPOSITORY).join(OUTPUT);
+    Operator::run(&tools.images(), |operator| {
+        if output.exists() {
+            fs::remove_dir_all(&output)?;
+        }
+        operator.cluster.keep_logs(&output.join("pods"))?;
+        operator.sh(&tools.crd_script(Channel::Experimental))?;
+        operator.install("--set gatewayApi.enabled=true,control.replicas=1")?;
+        // The suite starts by reading the supported features from the status of the class.
+        operator.sh("kubectl wait gatewayclass/tidegate --for condition=Accepted --timeout 2m")?;
+
+        let status = run_suite(operator.cluster, &tools, &flags, &output)?;
+        let report = output.join("report.yaml");
+        if flags.trim().is_empty() && report.exists() {
+            fs::write(
+                Path::new(REPOSITORY).join(PUBLISHED_REPORT),
+                fs::read(report)?,
+            )?;
+        }
+        let objects = operator.sh("kubectl get gateway-api,services,endpointslices -A -o yaml")?;
+        fs::write(output.join("objects.yaml"), objects)?;
+        let log = fs::read(output.join("suite.log"))?;
+        let log = String::from_utf8_lossy(&log);
+        let failed: Vec<_> = log.lines().filter(|it| it.contains("--- FAIL")).collect();
+        ensure!(
+            status.success(),
+            "{}\nthe suite failed ({status}); see {OUTPUT}/suite.log",
+            failed.join("\n")
+        );
+        ensure!(
+            log.contains("--- PASS: TestConformance/"),
+            "{FLAGS_VARIABLE} selects no test"
+        );
+        Ok(())
+    })
+}
+
+fn run_suite(
+    cluster: &TestCluster,
+    tools: &GatewayApi,
+    flags: &str,
+    output: &Path,
+) -> anyhow::Result<ExitStatus> {
+    let log = File::create(output.join("suite.log"))?;
+    let mut suite = cluster.command(tools.suite());
+    suite
+        .args(["--test.v", "--test.timeout=2h", "--gateway-class=tidegate"])
+        .arg("--conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC")
+        .arg("--cleanup-base-resources=false")
+        .arg(format!("--usable-address={}", TestCluster::STATIC_ADDRESS))
+        .arg(format!("--unusable-address={}", TestCluster::ADDRESS))
+        .args(["--organization=tidegate", "--project=tidegate"])
+        .args(["--url=README.md", "--contact=CONTRIBUTING.md"])
+        .args(["--version", env!("CARGO_PKG_VERSION"), "--report-output"])
+        .arg(output.join("report.yaml"))
+        .args(flags.split_whitespace())
+        .stdout(log.try_clone()?)
+        .stderr(log);
+    Ok(suite.status()?)
+}
