@@ -4,6 +4,7 @@
 //! Comparing the peer with a second instance of itself shows the noise.
 
 mod control;
+mod gateway_api;
 mod gravitee;
 mod http;
 mod kafka;
@@ -62,6 +63,8 @@ enum Subject {
     Llm(llm::Arguments),
     /// One overloaded API beside a healthy one, against Envoy
     Neighbours(neighbours::Arguments),
+    /// Thousands of routes of the Kubernetes Gateway API, against Traefik
+    GatewayApi(gateway_api::Arguments),
     /// `tidegate score` against the Spectral CLI
     Score,
     /// CPU time of `tidegate migrate` for an installation and a tenth of it
@@ -95,6 +98,7 @@ fn main() -> anyhow::Result<()> {
         Subject::Webhooks => messages::webhooks::run(),
         Subject::Llm(arguments) => llm::run(&arguments),
         Subject::Neighbours(arguments) => neighbours::run(&arguments),
+        Subject::GatewayApi(arguments) => gateway_api::run(&arguments),
         Subject::Score => score::run(),
         Subject::Migration(arguments) => migration::run(&arguments),
         Subject::Control { parts, extent } => control::run(&parts, &extent),
