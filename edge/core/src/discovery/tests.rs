@@ -175,3 +175,14 @@ fn the_last_priority_follows_secondary_endpoints() {
         );
     }
 }
+
+#[test]
+fn stopped_group_is_out_of_date_until_its_next_response() {
+    let endpoints = group("web.test");
+    let found = discovery(&endpoints);
+    assert!(!found.is_stopped());
+    found.record_stop();
+    assert!(found.is_stopped());
+    found.publish(vec![instance("a")]);
+    assert!(!found.is_stopped());
+}

@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// The standard health service, which has a unary and a streaming method.
-async fn server() -> (SocketAddr, HealthReporter) {
+pub async fn server() -> (SocketAddr, HealthReporter) {
     let (reporter, service) = health_reporter();
     reporter
         .set_service_status("known", ServingStatus::Serving)

@@ -69,7 +69,7 @@ fn serve_as(identity: Identity, root: CertificateDer<'static>) -> String {
 }
 
 /// Serves one request per connection; a failed handshake closes the connection.
-fn serve(config: Arc<ServerConfig>) -> String {
+pub fn serve(config: Arc<ServerConfig>) -> String {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
     let address = listener.local_addr().unwrap();
     thread::spawn(move || {

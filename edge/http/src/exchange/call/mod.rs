@@ -10,6 +10,8 @@ pub(super) mod mirror;
 mod redirect;
 mod request_head;
 pub(super) mod retry;
+#[cfg(test)]
+mod tests;
 mod transfer;
 
 pub(super) use self::{

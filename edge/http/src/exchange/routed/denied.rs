@@ -1,11 +1,10 @@
 //! Responds for a rule that cannot serve its requests.
 
-use std::{future::ready, sync::Arc};
+use std::future::ready;
 
 use http::{HeaderName, HeaderValue, StatusCode, header::CONTENT_TYPE};
-use tidegate_edge_core::{analytics::Dimensions, error_keys::ROUTE_API_UNAVAILABLE};
+use tidegate_edge_core::error_keys::ROUTE_API_UNAVAILABLE;
 use tidegate_edge_transport::grpc::{Code, GrpcProtocol};
-use tidegate_model::api::HTTP_PROXY;
 use tidegate_policy::{Exchange, Failure};
 
 use crate::{
@@ -32,16 +31,11 @@ impl<'s> Protocol<'s> for Denied<'s> {
         exchange: &'a mut Exchange,
         _: &'a mut Transfer<'s>,
     ) -> Pending<'a, Interruption> {
-        exchange
-            .attributes
-            .set_platform("mapped-path", Arc::clone(self.0.label()));
-        let cause = "the rule's API does not run on this edge, or does not allow the route";
-        interrupt(unavailable(exchange, ROUTE_API_UNAVAILABLE, cause))
-    }
-
-    fn describe<'a>(&'a self, dimensions: &mut Dimensions<&'a str>) {
-        dimensions.entrypoint = HTTP_PROXY;
-        dimensions.mapped_path = self.0.label();
+        let cause = format!(
+            "the API of {} does not run here, or does not allow the route",
+            self.0.label()
+        );
+        interrupt(unavailable(exchange, ROUTE_API_UNAVAILABLE, &cause))
     }
 }
 

@@ -1,15 +1,12 @@
 //! Applies the filters of a rule, and calls its backend.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use http::{
     StatusCode,
     header::{HOST, LOCATION},
 };
-use tidegate_edge_core::{analytics::Dimensions, error_keys::ROUTE_RULE_INVALID};
+use tidegate_edge_core::error_keys::ROUTE_RULE_INVALID;
 use tidegate_expression::Text;
-use tidegate_model::api::HTTP_PROXY;
 use tidegate_policy::{Exchange, Failure, Response};
 
 use super::denied::{interrupt, unavailable};
@@ -96,9 +93,6 @@ impl<'s> Protocol<'s> for Routed<'s> {
         exchange: &'a mut Exchange,
         _: &'a mut Transfer<'s>,
     ) -> Pending<'a, Interruption> {
-        exchange
-            .attributes
-            .set_platform("mapped-path", Arc::clone(self.action.label()));
         let cause = self.choice.invalid.as_deref()?;
         interrupt(unavailable(exchange, ROUTE_RULE_INVALID, cause))
     }
@@ -139,11 +133,6 @@ impl<'s> Protocol<'s> for Routed<'s> {
             }
         }
         None
-    }
-
-    fn describe<'a>(&'a self, dimensions: &mut Dimensions<&'a str>) {
-        dimensions.entrypoint = HTTP_PROXY;
-        dimensions.mapped_path = self.action.label();
     }
 
     fn cache_partition(&self) -> Option<Text> {
