@@ -5,6 +5,7 @@ use tidegate_control_admin_core::audit_log::{Patches, shown_patch};
 use tidegate_model::{
     Asset, AssetKind, SecretName,
     certificate::CERTIFICATE,
+    gateway::GATEWAY,
     manifests::{self, SPECS},
     notifier::NOTIFIER,
 };
@@ -44,6 +45,7 @@ fn errors(kind: &str, document: &Value) -> String {
         "SharedPolicyGroup" => asset(AssetKind::SharedPolicyGroup),
         "Organization" => asset(AssetKind::Organization),
         "Certificate" => format!("{:?}", (CERTIFICATE.validate)(document)),
+        "Gateway" => format!("{:?}", (GATEWAY.validate)(document)),
         "Notifier" => format!("{:?}", (NOTIFIER.validate)(document)),
         _ => panic!("add the validation of {kind}, which has a secret"),
     }

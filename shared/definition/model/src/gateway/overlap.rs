@@ -1,6 +1,8 @@
 //! Finds the rules of one route that can match the protected requests of another.
 
-use std::{cmp::Ordering, collections::HashSet};
+use std::{borrow::Cow, cmp::Ordering, collections::HashSet};
+
+use percent_encoding::percent_decode_str;
 
 use super::{Match, PathMatch, Route, Rule, ValueMatch, host_key, host_keys};
 
@@ -94,7 +96,7 @@ fn compare_rules(one: &Rule, other: &Rule) -> Option<Ordering> {
 fn may_intersect(one: &Match, other: &Match) -> bool {
     let (paths, other_paths) = (Paths::of(&one.path), Paths::of(&other.path));
     let methods = one.method.as_ref().zip(other.method.as_ref());
-    (paths.contains(other_paths.start()) || other_paths.contains(paths.start()))
+    (paths.contains(&other_paths.start) || other_paths.contains(&paths.start))
         && methods.is_none_or(|(one, other)| one.eq_ignore_ascii_case(other))
         && !contradict(&one.headers, &other.headers, str::eq_ignore_ascii_case)
         && !contradict(&one.query, &other.query, |one, other| one == other)
@@ -108,40 +110,32 @@ fn contradict(one: &[ValueMatch], other: &[ValueMatch], is_same: fn(&str, &str) 
     })
 }
 
-/// A superset of the paths that a [`PathMatch`] accepts.
-#[derive(Clone, Copy)]
-enum Paths<'a> {
-    Exact(&'a str),
-    Below(&'a str),
-    StartingWith(&'a str),
+/// A superset of the paths that a [`PathMatch`] accepts. They are decoded, because an escape is only another spelling.
+struct Paths<'a> {
+    condition: &'a PathMatch,
+    /// The shortest member, with which all others begin.
+    start: Cow<'a, [u8]>,
 }
 
 impl<'a> Paths<'a> {
-    fn of(path: &'a PathMatch) -> Self {
-        let paths = match path {
-            PathMatch::Exact(path) => Self::Exact(path),
-            PathMatch::Prefix(path) => Self::Below(path.trim_end_matches('/')),
-            PathMatch::Regex(pattern) => Self::StartingWith(literal_start(pattern)),
+    fn of(condition: &'a PathMatch) -> Self {
+        let start = match condition {
+            PathMatch::Exact(path) => path.as_str(),
+            PathMatch::Prefix(path) => path.trim_end_matches('/'),
+            PathMatch::Regex(pattern) => literal_start(pattern),
         };
-        // An escape or a path parameter can be another spelling of a protected path.
-        match paths.start().split_once(['%', ';']) {
-            Some((start, _)) => Self::StartingWith(start),
-            None => paths,
+        Self {
+            condition,
+            start: percent_decode_str(start).into(),
         }
     }
 
-    /// Returns the shortest member, with which all others begin.
-    fn start(self) -> &'a str {
-        let (Self::Exact(start) | Self::Below(start) | Self::StartingWith(start)) = self;
-        start
-    }
-
-    fn contains(self, path: &str) -> bool {
-        path.strip_prefix(self.start())
-            .is_some_and(|rest| match self {
-                Self::Exact(_) => rest.is_empty(),
-                Self::Below(_) => rest.is_empty() || rest.starts_with('/'),
-                Self::StartingWith(_) => true,
+    fn contains(&self, path: &[u8]) -> bool {
+        path.strip_prefix(&*self.start)
+            .is_some_and(|rest| match self.condition {
+                PathMatch::Exact(_) => rest.is_empty(),
+                PathMatch::Prefix(_) => rest.is_empty() || rest.starts_with(b"/"),
+                PathMatch::Regex(_) => true,
             })
     }
 }

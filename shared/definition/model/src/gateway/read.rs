@@ -56,7 +56,7 @@ fn conform(value: &Value, shape: Shape) -> Result<Value, Vec<Violation>> {
         for violation in &mut violations {
             // A key can be pasted into any field.
             if violation.value.contains("-----")
-                || (violation.value.starts_with('"')
+                || (violation.value != "nothing"
                     && violation.path.to_ascii_lowercase().contains("certificate"))
             {
                 violation.value.clear();

@@ -251,6 +251,7 @@ fn only_disjoint_conditions_separate_rules() {
         (wildcard, "path: {exact: /p%61y}", Some(true)),
         (wildcard, "path: {regex: '/x|/pay'}", Some(true)),
         ("a.test", "", None),
+        (wildcard, "path: {prefix: /%C3%A9}", None),
         (wildcard, "path: {prefix: /payroll}", None),
         (wildcard, "path: {regex: /shop/.*}", None),
         (wildcard, "method: PUT", None),
