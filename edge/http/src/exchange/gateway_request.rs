@@ -24,6 +24,9 @@ use crate::{
     error_response,
 };
 
+/// The limit of DNS. Each suffix of a host is looked up, so the cost grows with the square of its length.
+const HOST_BYTES_MAX: usize = 253;
+
 /// What serves a request.
 pub(super) struct Matched<'s> {
     pub(super) route: Route<'s>,
@@ -47,6 +50,9 @@ impl<'s> Matched<'s> {
         let gateway = snapshot.gateway(&port.gateway).ok_or(Unmatched::NotFound)?;
         let rules = gateway.port(port.port).ok_or(Unmatched::NotFound)?;
         let host = host_name(request.headers.find_text(&HOST));
+        if host.len() > HOST_BYTES_MAX {
+            return Err(Unmatched::NotFound);
+        }
         let tls = connection.tls.as_ref();
         let server_name = tls.map(|tls| host_name(tls.shared.server_name.as_deref()));
         let input = MatchInput::new(request, &host, request.uri.path());
