@@ -23,7 +23,7 @@ use tidegate_edge_http::{
 use tidegate_edge_testkit::definition::{object, secrets, snapshot};
 use tidegate_edge_transport::{
     bind::{ListenAddresses, Workers, start_workers},
-    server::Limits,
+    server::{Handler, Limits},
 };
 use tidegate_model::{ConfigSnapshot, TagSelector};
 use tidegate_policy::{Compute, Job, Overloaded};
@@ -87,6 +87,18 @@ impl Edge {
         settings: GatewaySettings,
         access_log: Option<AccessLog>,
     ) -> Self {
+        Self::with_handler(binds, limits, configuration, settings, access_log, |it| it)
+    }
+
+    /// Like `bound`, with a handler around that of each worker.
+    pub fn with_handler<H: Handler>(
+        binds: ListenAddresses,
+        limits: &Limits,
+        configuration: &ConfigSnapshot,
+        settings: GatewaySettings,
+        access_log: Option<AccessLog>,
+        wrap: fn(Gateway) -> H,
+    ) -> Self {
         let live = Arc::new(LiveConfig::new());
         let metrics = Metrics::new();
         let binds = ListenAddresses {
@@ -96,14 +108,14 @@ impl Edge {
         let (worker_live, worker_metrics) = (Arc::clone(&live), metrics.clone());
         let analytics = settings.services.analytics.clone();
         let make = move |_worker| {
-            Gateway::new(GatewayParts {
+            wrap(Gateway::new(GatewayParts {
                 live: Arc::clone(&worker_live),
                 metrics: worker_metrics.worker(),
                 access_log: access_log.clone(),
                 node: &node(),
                 settings: settings.clone(),
                 workers: WORKERS,
-            })
+            }))
         };
         let drain = CancellationToken::new();
         let workers = start_workers(WORKERS, &binds, make, limits, drain).unwrap();

@@ -56,6 +56,7 @@ mod provider_addresses;
 mod redirects;
 mod retried_streams;
 mod reused_connections;
+mod routes;
 mod routing;
 mod steps;
 mod streaming;

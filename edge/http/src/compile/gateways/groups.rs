@@ -45,3 +45,43 @@ impl Groups {
             .collect()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::iter::once;
+
+    use serde_json::json;
+
+    use super::*;
+    use crate::compile::{
+        compile,
+        tests::{definition, node, object, snapshot},
+    };
+
+    /// The group of an API, because that of a rule needs the service account of a pod.
+    fn group() -> DiscoveredGroup {
+        let mut api = definition("a", "/");
+        api["endpointGroups"][0]["services"] = json!({"discovery":
+            {"type": "dns-service-discovery", "configuration": {"name": "a.test", "port": 80}}});
+        let compiled = compile(&snapshot(vec![object(api)], Vec::new()), None, &node(&[]));
+        let groups = compiled.snapshot.apis()[0].api.backend.endpoints.groups();
+        DiscoveredGroup::of("a", &groups[0]).unwrap()
+    }
+
+    #[test]
+    fn a_shared_group_is_listed_once_and_until_its_last_use_ends() {
+        let (shared, mut before) = (group(), Groups::default());
+        before.add([shared.clone(), group(), shared.clone()].into_iter());
+        assert_eq!(before.except(None).len(), 2);
+        let mut after = before.clone();
+        for expected in [vec![], vec![shared.identity()]] {
+            after.remove(once(shared.clone()));
+            let removed = before.except(Some(&after));
+            assert_eq!(
+                Vec::from_iter(removed.iter().map(DiscoveredGroup::identity)),
+                expected
+            );
+            assert!(after.except(Some(&before)).is_empty());
+        }
+    }
+}

@@ -7,6 +7,7 @@ use tidegate_model::api::ApiKind;
 use tidegate_policy::{ApiTypes, Declaration, Phase};
 
 use super::inputs::{Input, patched, text};
+use crate::routes::fixture::consenting;
 
 pub const API_KEY: &str = "the-key";
 
@@ -15,6 +16,8 @@ pub enum ApiType {
     Proxy,
     /// A proxy API that is called through its entrypoint `mcp`.
     Tools,
+    /// A proxy API that is called through the rule of a Route.
+    Route,
     Message,
     Llm,
     Mcp,
@@ -38,7 +41,7 @@ impl ApiType {
     pub fn of(types: ApiTypes) -> Vec<Self> {
         let of_kind = |kind: &ApiKind| match kind {
             ApiKind::Proxy if types == ApiTypes::Mcp => vec![Self::Tools],
-            ApiKind::Proxy => vec![Self::Proxy, Self::Tools],
+            ApiKind::Proxy => vec![Self::Proxy, Self::Tools, Self::Route],
             ApiKind::Message => vec![Self::Message],
             ApiKind::LlmProxy => vec![Self::Llm],
             ApiKind::McpProxy => vec![Self::Mcp],
@@ -53,7 +56,7 @@ impl ApiType {
             Response,
         };
         match self {
-            Self::Proxy | Self::Tools | Self::Llm | Self::Mcp => &[Request, Response],
+            Self::Proxy | Self::Tools | Self::Route | Self::Llm | Self::Mcp => &[Request, Response],
             Self::Message => &[Request, Response, MessageRequest, MessageResponse],
             Self::Kafka => &[
                 Interact,
@@ -78,7 +81,7 @@ impl ApiType {
         let mut address = json!({"target": target});
         let signing = |kind: &str| json!([{"type": kind, "configuration": {"signIds": true}}]);
         let (kind, endpoint, entrypoints) = match self {
-            Self::Proxy => ("proxy", "http-proxy", json!([{"type": "http-proxy"}])),
+            Self::Proxy | Self::Route => ("proxy", "http-proxy", json!([{"type": "http-proxy"}])),
             Self::Tools => {
                 let http = json!({"method": input.method, "path": input.path.as_deref().unwrap_or("/orders"),
                                   "queryParams": ["page"], "contentType": input.headers["Content-Type"]});
@@ -116,6 +119,11 @@ impl ApiType {
         api["listeners"][0]["entrypoints"] = entrypoints;
         api["endpointGroups"] = json!([{"name": "us", "type": endpoint,
             "endpoints": [{"name": "first", "type": endpoint, "configuration": address}]}]);
+        if self == Self::Route {
+            let consent = consenting("shop", &["shop"]);
+            api["tags"] = consent["tags"].clone();
+            api["listeners"] = json!([api["listeners"][0], consent["listeners"][0]]);
+        }
         api["plans"] = json!([key_plan("keys")]);
         api
     }
@@ -129,7 +137,7 @@ impl ApiType {
                    "params": {"name": input.tool, "arguments": arguments}})
         };
         let (path, body) = match self {
-            Self::Proxy => (path("/orders"), input.body.clone()),
+            Self::Proxy | Self::Route => (path("/orders"), input.body.clone()),
             Self::Tools => {
                 let mut arguments = json!({"page": 12});
                 if method != "GET" {
@@ -154,9 +162,10 @@ impl ApiType {
             Self::Kafka => panic!("a Kafka API has no HTTP requests"),
         };
         headers.insert("X-Gravitee-Api-Key".into(), API_KEY.into());
+        let context_path = if self == Self::Route { "" } else { "/shop" };
         Request {
             method: method.to_owned(),
-            target: format!("/shop{path}?page=12"),
+            target: format!("{context_path}{path}?page=12"),
             headers: headers.into_iter().collect(),
             body: if method == "GET" {
                 String::new()

@@ -1,6 +1,7 @@
 //! Sends an input through the HTTP data plane.
 
 use serde_json::{Value, json};
+use tidegate_edge_core::access_log::AccessLog;
 use tidegate_policy::Phase;
 
 use super::{
@@ -11,11 +12,25 @@ use super::{
 use crate::{
     client::send,
     edge::{Edge, LogFile},
+    routes::fixture::{RoutedEdge, backend},
 };
 
 const PUBLISHED: &str = "would be published:";
 
 impl Deployment<'_> {
+    /// Starts an edge with the API. The backend of a Route has the address of the API's endpoint.
+    pub fn start_edge(&self, log: Option<AccessLog>) -> Edge {
+        if self.case.api_type != ApiType::Route {
+            return Edge::with(&self.snapshot(), settings(), log);
+        }
+        let target = &self.api["endpointGroups"][0]["endpoints"][0]["configuration"]["target"];
+        let (scheme, address) = target.as_str().unwrap().split_once("://").unwrap();
+        let mut pod = backend(address.parse().unwrap());
+        pod["upstream"]["http2"] = json!(scheme == "grpc");
+        let rules = json!([{"api": "shop", "backends": [pod]}]);
+        RoutedEdge::with(&self.snapshot(), rules, settings(), log).edge
+    }
+
     pub fn run_http(mut self) -> Outcome {
         let (api_type, phase) = (self.case.api_type, self.case.phase);
         let is_published = api_type == ApiType::Message && phase == Phase::MessageRequest;
@@ -26,7 +41,7 @@ impl Deployment<'_> {
                 .push(message_echo());
         }
         let (log, file) = LogFile::start();
-        let edge = Edge::with(&self.snapshot(), settings(), Some(log));
+        let edge = self.start_edge(Some(log));
         let request = api_type.request(phase, self.input);
         let headers = Vec::from_iter(
             request

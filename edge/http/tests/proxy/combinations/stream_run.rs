@@ -16,9 +16,8 @@ use super::{
     api_type::{ApiType, Request},
     deployment::Deployment,
     inputs::Input,
-    mocks::settings,
 };
-use crate::{client::connect, edge::Edge, http2::run, upstream::Upstream};
+use crate::{client::connect, http2::run, upstream::Upstream};
 
 const EVENT: &str = "first-event";
 const WEBSOCKET_FRAME: &[u8] = b"\x81\x0bfirst-event";
@@ -35,7 +34,7 @@ pub enum Protocol {
 impl Protocol {
     pub fn of(api_type: ApiType) -> &'static [Self] {
         match api_type {
-            ApiType::Proxy => &[Self::Sse, Self::WebSocket, Self::Grpc],
+            ApiType::Proxy | ApiType::Route => &[Self::Sse, Self::WebSocket, Self::Grpc],
             ApiType::Message | ApiType::Llm | ApiType::Mcp => &[Self::Sse],
             ApiType::Tools | ApiType::Kafka => &[],
         }
@@ -122,7 +121,7 @@ impl Deployment<'_> {
             }
             _ => address["target"] = json!(endpoint.url()),
         }
-        let edge = Edge::with(&self.snapshot(), settings(), None);
+        let edge = self.start_edge(None);
         let request = self.case.api_type.request(self.case.phase, self.input);
         match protocol {
             Protocol::Sse | Protocol::WebSocket => read_event(edge.address, &request, timeout),

@@ -70,6 +70,10 @@ fn held_streams(example: &Example, place: Place, timeout: Duration) -> Vec<Strin
         if good.path.is_some() && matches!(api_type, ApiType::Llm | ApiType::Mcp) {
             continue;
         }
+        // The backends of a rule replace the named endpoints of its API.
+        if api_type == ApiType::Route && example.step.to_string().contains("#endpoints[") {
+            continue;
+        }
         for &phase in phases
             .iter()
             .filter(|&&phase| api_type.runs(declaration, phase))

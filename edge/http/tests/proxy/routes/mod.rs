@@ -1,0 +1,10 @@
+//! Requests on the ports of Gateways.
+
+mod attachment;
+mod backends;
+mod filters;
+pub mod fixture;
+mod isolation;
+mod literal;
+mod matching;
+mod protection;

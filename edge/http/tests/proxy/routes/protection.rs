@@ -1,0 +1,78 @@
+//! No namespace takes the requests of another's rule that names an API.
+
+use serde_json::json;
+
+use super::fixture::{RoutedEdge, apis, consenting, prefix, route, route_on, rule, under};
+
+fn protecting_orders() -> RoutedEdge {
+    let rules = json!([
+        under("orders", rule("orders", prefix("/shop/orders"))),
+        rule("health", prefix("/shop/orders/health")),
+        rule("rest", prefix("/")),
+    ]);
+    RoutedEdge::with_apis(&apis([consenting("orders", &["shop"])]), rules)
+}
+
+#[test]
+fn a_more_specific_rule_of_another_namespace_needs_consent() {
+    let edge = protecting_orders();
+    assert_eq!(edge.winner("GET /shop/orders/health", &[]), "health");
+    let all = rule("blog", json!({"path": {"regex": ".*"}}));
+    for taker in [
+        under("orders", all.clone()),
+        under("gateway:eu.main", all.clone()),
+        all,
+    ] {
+        edge.put("eu.blog", &route("blog", json!([taker])));
+        assert_eq!(edge.winner("GET /shop/orders/7", &[]), "orders");
+    }
+    assert_eq!(edge.winner("GET /posts", &[]), "blog");
+    edge.set_apis(&apis([]));
+    assert_eq!(edge.winner("GET /shop/orders/7", &[]), "500");
+    edge.set_apis(&apis([consenting("orders", &["shop", "blog"])]));
+    assert_eq!(edge.winner("GET /shop/orders/7", &[]), "blog");
+}
+
+#[test]
+fn a_listener_of_another_namespace_takes_no_protected_request() {
+    let edge = protecting_orders();
+    edge.put(
+        "eu.blog",
+        &route_on(
+            "set",
+            &[],
+            "blog",
+            json!([rule("blog", prefix("/shop/orders/7"))]),
+        ),
+    );
+    for (owner, expected) in [
+        (Some("blog"), ["orders", "orders", "404"]),
+        (Some("shop"), ["blog", "404", "404"]),
+        (None, ["blog", "404", "404"]),
+    ] {
+        edge.set_listeners(
+            &json!([{"name": "web"}, {"name": "set", "host": "gateway.test", "namespace": owner}]),
+        );
+        let requests = ["GET /shop/orders/7", "GET /shop/orders/8", "GET /"];
+        assert_eq!(
+            requests.map(|it| edge.winner(it, &[])),
+            expected,
+            "{owner:?}"
+        );
+    }
+}
+
+#[test]
+fn another_spelling_of_a_protected_path_is_not_served_without_its_api() {
+    let edge = protecting_orders();
+    for (request, expected) in [
+        ("GET /shop//orders", "404"),
+        ("GET /shop%2forders", "404"),
+        ("GET /shop/orders;v=1/7", "404"),
+        ("GET /shop/%6Frders", "orders"),
+        ("GET /shop/orders/a%2Fb", "orders"),
+        ("GET /files/a%2Fb", "rest"),
+    ] {
+        assert_eq!(edge.winner(request, &[]), expected, "{request}");
+    }
+}
