@@ -82,9 +82,45 @@ prometheusRule:
 networkPolicy:
   enabled: false
   # The peers of a port besides this release's pods, as in the `from` of a NetworkPolicy: `{technical: [PEER, …]}`.
-  # The ports are grpc, raft, rest and portal of nodes, and http, https, tcp, kafka, relay and technical of edges.
+  # The ports are grpc, raft, rest and portal of nodes, and http, https, tcp, kafka, relay, technical and gateways of edges.
   # One that is not listed is open to all, except raft: without `control.advertiseDomain`, only nodes reach it.
   from: {}
+
+# The controller for the Kubernetes Gateway API, and its GatewayClass: docs/guides/gateway-api.md. Install the CRDs of
+# version 1.6 first. It runs with the image, `nodeSelector` and `tolerations` of edges, and may read all Secrets.
+gatewayApi:
+  enabled: false
+  # The sharding tag that names this Kubernetes cluster, which is added to `edge.tags`. Edges with a tag serve no untagged
+  # API. It is "kubernetes" by default, and required in a release that does not create its control plane.
+  tag: ""
+  className: tidegate
+  # The environment of the edges' join bundle, unless that is the default one.
+  environment: ""
+  # One works, and the others stand by. Edges keep serving without any.
+  replicas: 1
+  # Edges bind one of these for each port of a Gateway.
+  ports:
+    first: 10000
+    last: 10999
+  # The Service that each Gateway gets.
+  service:
+    type: LoadBalancer
+    annotations: {}
+    loadBalancerSourceRanges: []
+    externalTrafficPolicy: Local
+  # For a release without nodes: HOST:PORT of the control plane, or several with commas.
+  server: ""
+  # For a release without `setup`: the controller's token and the cluster's CA certificate, for `--set-file`.
+  token: ""
+  ca: ""
+  # In place of these two: a Secret with the keys `token` and `ca.pem`.
+  secret: ""
+  resources:
+    requests:
+      cpu: 100m
+      memory: 64Mi
+    limits:
+      memory: 1Gi
 
 control:
   enabled: true

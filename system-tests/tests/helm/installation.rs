@@ -56,7 +56,7 @@ const INVALID: &[(&str, &str)] = &[
     ),
 ];
 
-fn rejects<T>(result: anyhow::Result<T>, expected: &str) -> anyhow::Result<()> {
+pub(super) fn rejects<T>(result: anyhow::Result<T>, expected: &str) -> anyhow::Result<()> {
     let error = result
         .err()
         .with_context(|| format!("no error with {expected}"))?;

@@ -8,7 +8,7 @@ use super::release::{Release, alerts, items, text};
 const REPOSITORY: &str = "registry.example.com/tidegate";
 
 /// Returns the `spec` of an object.
-fn find<'a>(objects: &'a [Value], kind: &str, name: &str) -> anyhow::Result<&'a Value> {
+pub(super) fn find<'a>(objects: &'a [Value], kind: &str, name: &str) -> anyhow::Result<&'a Value> {
     let object = objects
         .iter()
         .find(|it| it["kind"] == kind && it["metadata"]["name"] == name);

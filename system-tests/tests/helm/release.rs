@@ -121,6 +121,10 @@ impl Release {
         let mut names = Vec::new();
         for object in self.render(values, set)? {
             let (kind, metadata) = (text(&object["kind"]), &object["metadata"]);
+            // The shared API server lacks this CRD.
+            if kind == "GatewayClass" {
+                continue;
+            }
             let namespace = text(&metadata["namespace"]);
             let path = collection(text(&object["apiVersion"]), kind, namespace);
             self.create_dry(&path, &object)?;

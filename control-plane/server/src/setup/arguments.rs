@@ -41,6 +41,12 @@ pub(crate) struct SetupArguments {
     /// Secret for the admin token of the backup job
     #[arg(long, value_name = "NAME")]
     pub backup_secret: Option<String>,
+    /// Keeps a token for the Gateway API controller of this sharding tag
+    #[arg(long, value_name = "TAG")]
+    pub gateway_tag: Option<String>,
+    /// Environment of that controller
+    #[arg(long, value_name = "NAME", requires = "gateway_tag")]
+    pub gateway_environment: Option<String>,
     /// Also writes the root key of a new cluster to the first pod
     #[arg(long)]
     pub copy_root_key: bool,
@@ -56,6 +62,10 @@ impl SetupArguments {
 
     pub(super) fn admin_secret(&self) -> String {
         format!("{}-admin", self.name)
+    }
+
+    pub(super) fn gateway_secret(&self) -> String {
+        format!("{}-gateway-controller", self.name)
     }
 
     pub(super) fn root_key_secret(&self) -> String {

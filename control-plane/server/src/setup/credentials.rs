@@ -54,6 +54,18 @@ fn bundle_key(role: Role) -> Option<(&'static str, PeerKind)> {
 impl Issuer<'_> {
     /// Replaces the credential in a Secret if it is missing, revoked, half used, or has outdated CAs or addresses.
     pub(super) async fn ensure(&self, name: &str, role: Role) -> anyhow::Result<()> {
+        self.renew(name, self.request(name, role)?).await
+    }
+
+    /// Like [`Self::ensure`], for a token that acts as `user`.
+    pub(super) async fn ensure_for_user(&self, name: &str, user: String) -> anyhow::Result<()> {
+        let request = self.request(name, Role::Unspecified)?;
+        self.renew(name, CreateTokenRequest { user, ..request })
+            .await
+    }
+
+    async fn renew(&self, name: &str, mut request: CreateTokenRequest) -> anyhow::Result<()> {
+        let role = request.role();
         let mut secret = self.secrets.read(name).await?;
         let listed = self.list().await?;
         let held = bundle(&secret, role);
@@ -69,9 +81,10 @@ impl Issuer<'_> {
         };
         let token = token.and_then(|token| find(&listed, token));
         let is_current = is_current && token.is_some_and(|it| it.created_ms > self.revoked_ms);
-        let (mut request, now) = (self.request(name, role)?, now_ms());
+        let is_requested = |it: &Listed| it.name == request.name && it.user == request.user;
+        let now = now_ms();
         if let Some(token) =
-            token.filter(|it| is_current && it.name == request.name && !is_half_used(it, now))
+            token.filter(|it| is_current && is_requested(it) && !is_half_used(it, now))
         {
             for old in listed.iter().filter(|it| is_superseded(it, token, now)) {
                 self.revoke(old).await?;

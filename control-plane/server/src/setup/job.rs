@@ -9,7 +9,7 @@ use k8s_openapi::api::{
 };
 use kube::{Api, Client};
 use tidegate_proto::admin::v1::{
-    GetStatusRequest, Member, Role, cluster_service_client::ClusterServiceClient,
+    ClusterStatus, GetStatusRequest, Member, Role, cluster_service_client::ClusterServiceClient,
 };
 use tokio::time::{Instant, sleep, timeout};
 
@@ -19,7 +19,7 @@ use super::{
     cluster_key,
     credentials::{Issuer, bundle},
     excluded::Excluded,
-    first_keys, members,
+    first_keys, gateway_user, members,
     pods::{refresh_volumes, replace_edges},
     secrets::{CA, ROOT_KEY, Secrets as _, TOKEN},
 };
@@ -117,7 +117,7 @@ impl Job {
             "node {} is not upgraded yet",
             status.node_id
         );
-        let formed = Box::pin(self.admit_pods(&admin, ca_pem, &status.members)).await;
+        let formed = Box::pin(self.admit_pods(&admin, &status)).await;
         if owns_cluster {
             let mut login = secrets.read(&arguments.admin_secret()).await?;
             if login.text(CA) != Some(ca_pem.trim()) {
@@ -130,12 +130,8 @@ impl Job {
     }
 
     /// Gives the pods their credentials, and makes the nodes members.
-    async fn admit_pods(
-        &self,
-        admin: &Admin,
-        ca_pem: &str,
-        members: &[Member],
-    ) -> anyhow::Result<()> {
+    async fn admit_pods(&self, admin: &Admin, status: &ClusterStatus) -> anyhow::Result<()> {
+        let (ca_pem, members) = (status.authorities.as_str(), status.members.as_slice());
         let (arguments, secrets) = (&self.arguments, &self.secrets);
         let excluded = Excluded {
             admin,
@@ -166,6 +162,8 @@ impl Job {
                 issuer.ensure(secret, role).await?;
             }
         }
+        // Its failure must not keep nodes and edges from joining.
+        let controller = Box::pin(gateway_user::ensure(&issuer, status.feature_level)).await;
         let formed = Box::pin(self.reconcile_members(admin)).await;
         // The first bundle waits for the voters, so that ready edges mean a complete installation.
         if let Some(secret) = &arguments.edge_secret
@@ -183,7 +181,7 @@ impl Job {
             }
             issuer.ensure(secret, Role::Edge).await?;
         }
-        formed
+        formed.and(controller)
     }
 
     /// Fills the job's Secrets, to which the chart refers, from those that were made by hand.

@@ -9,6 +9,7 @@ mod cluster_key;
 mod credentials;
 mod excluded;
 mod first_keys;
+mod gateway_user;
 mod job;
 mod members;
 mod pods;

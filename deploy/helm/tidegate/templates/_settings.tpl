@@ -42,7 +42,11 @@
   {{- if $values.edge.http.redirect }}
     {{- $_ := set $settings "https-redirect-port" $values.edge.https.port }}
   {{- end }}
-  {{- with $values.edge.tags }}
+  {{- $tags := $values.edge.tags }}
+  {{- with include "tidegate.gateway.tag" .root }}
+    {{- $tags = append $tags . | uniq }}
+  {{- end }}
+  {{- with $tags }}
     {{- $_ := set $settings "tags" . }}
   {{- end }}
   {{- with $values.edge.secretProviders }}

@@ -86,6 +86,12 @@ template:
           {{- if and (.Values.edge.persistence).enabled .Values.region }}
           - {{ print "--edge-suffix=." .Values.region | quote }}
           {{- end }}
+          {{- if include "tidegate.gateway.setupSecret" . }}
+          - --gateway-tag={{ include "tidegate.gateway.tag" . }}
+          {{- with .Values.gatewayApi.environment }}
+          - {{ print "--gateway-environment=" . | quote }}
+          {{- end }}
+          {{- end }}
           {{- if dig "copyRootKey" true $setup }}
           - --copy-root-key
           {{- end }}

@@ -3,6 +3,10 @@
 {{- $part := dict "root" $ "component" $component }}
 {{- $from := $.Values.networkPolicy.from }}
 {{- $selector := include "tidegate.selector" $part | fromYaml }}
+{{- $ports := include "tidegate.ports" $part | fromYaml }}
+{{- if and (eq $component "edge") ($.Values.gatewayApi).enabled }}
+  {{- $_ := set $ports "gateways" (include "tidegate.gateway.ports" $ | fromYaml) }}
+{{- end }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -15,8 +19,12 @@ spec:
   # Probes need no rule: a pod's own machine always reaches it.
   policyTypes: [Ingress]
   ingress:
-    {{- range $listener, $port := include "tidegate.ports" $part | fromYaml }}
+    {{- range $listener, $port := $ports }}
+    {{- if kindIs "map" $port }}
+    - ports: [{ port: {{ $port.first }}, endPort: {{ $port.last }} }]
+    {{- else }}
     - ports: [{ port: {{ $port }} }]
+    {{- end }}
       {{- if hasKey $from $listener }}
       {{- $own := eq $listener "raft" | ternary $selector (omit $selector "app.kubernetes.io/component") }}
       from:

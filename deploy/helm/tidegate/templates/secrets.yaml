@@ -24,3 +24,16 @@ data:
   token: {{ b64enc .Values.setup.token | quote }}
   ca.pem: {{ .Values.setup.ca | default "" | b64enc | quote }}
 {{- end }}
+{{- if and (.Values.gatewayApi).enabled .Values.gatewayApi.token }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ include "tidegate.gateway.secret" . | quote }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels:
+    {{- include "tidegate.labels" (dict "root" . "component" "gateway-controller") | nindent 4 }}
+data:
+  token: {{ b64enc .Values.gatewayApi.token | quote }}
+  ca.pem: {{ .Values.gatewayApi.ca | default "" | b64enc | quote }}
+{{- end }}

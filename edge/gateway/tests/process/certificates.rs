@@ -39,7 +39,7 @@ fn presents(edge: SocketAddr, certificate: &CertificateDer<'static>) -> Outcome<
 }
 
 /// The same for a client that sends `name` as SNI.
-fn presents_for(
+pub(crate) fn presents_for(
     edge: SocketAddr,
     name: &str,
     certificate: &CertificateDer<'static>,

@@ -26,22 +26,25 @@ use crate::{
     support::{Outcome, edge::Edge, node::Node, upstream, view_signer::ViewSigner},
 };
 
-type Authority = CertifiedIssuer<'static, KeyPair>;
+pub(crate) type Authority = CertifiedIssuer<'static, KeyPair>;
 
-fn params() -> Outcome<CertificateParams> {
+pub(crate) fn params() -> Outcome<CertificateParams> {
     let mut params = CertificateParams::new(Vec::new())?;
     params.distinguished_name.push(DnType::CommonName, "admin");
     Ok(params)
 }
 
-fn authority() -> Outcome<Authority> {
+pub(crate) fn authority() -> Outcome<Authority> {
     let mut params = CertificateParams::new(Vec::new())?;
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     Ok(CertifiedIssuer::self_signed(params, KeyPair::generate()?)?)
 }
 
 /// A certificate with its key; self-signed without an issuer.
-fn identity(params: &CertificateParams, issuer: Option<&Authority>) -> Outcome<CertifiedKey> {
+pub(crate) fn identity(
+    params: &CertificateParams,
+    issuer: Option<&Authority>,
+) -> Outcome<CertifiedKey> {
     let key = KeyPair::generate()?;
     let certificate = match issuer {
         Some(issuer) => params.signed_by(&key, issuer)?,

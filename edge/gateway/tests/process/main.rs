@@ -5,6 +5,7 @@ mod analytics;
 mod cache;
 mod certificates;
 mod client_certificates;
+mod gateways;
 mod health;
 mod limits;
 mod rollouts;

@@ -51,7 +51,8 @@ metadata:
   {{- include "tidegate.edge.role" (dict "root" $ "purpose" "secrets" "namespace" $namespace "rule" $rule) }}
 {{- end }}
 
-{{- range $namespace := $edge.rbac.discovery }}
+{{- /* The backends of routes can be in any namespace. */}}
+{{- range $namespace := empty (.Values.gatewayApi).enabled | ternary $edge.rbac.discovery (list "*") }}
   {{- $rule := dict "apiGroups" (list "discovery.k8s.io") "resources" (list "endpointslices") "verbs" (list "list" "watch") }}
   {{- include "tidegate.edge.role" (dict "root" $ "purpose" "discovery" "namespace" $namespace "rule" $rule) }}
 {{- end }}

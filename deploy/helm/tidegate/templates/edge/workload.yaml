@@ -7,7 +7,7 @@
 {{- $hasVolumes := eq $kind "StatefulSet" }}
 {{- $listeners := omit $ports "technical" }}
 
-{{- $needsToken := or $edge.rbac.secrets $edge.rbac.discovery $edge.serviceAccount.name }}
+{{- $needsToken := or $edge.rbac.secrets $edge.rbac.discovery $edge.serviceAccount.name (.Values.gatewayApi).enabled }}
 {{- range $edge.secretProviders }}
   {{- $needsToken = or $needsToken (dig "auth" "method" "" . | lower | eq "kubernetes") }}
 {{- end }}

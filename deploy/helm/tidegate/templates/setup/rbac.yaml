@@ -2,6 +2,7 @@
 {{- $name := include "tidegate.name" . }}
 {{- $metadata := include "tidegate.metadata" (dict "root" . "component" "setup") }}
 {{- $tokens := include "tidegate.setup.secrets" . | fromYaml | values | sortAlpha }}
+{{- $tokens = include "tidegate.gateway.setupSecret" . | append $tokens | compact }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

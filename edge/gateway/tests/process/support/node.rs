@@ -48,7 +48,7 @@ const TOKEN: &str = "edge-token";
 const CLUSTER: &str = "test";
 /// Secrets of the environment.
 const PEPPER: &[u8] = b"pepper";
-const PROPERTY_KEY: &[u8] = &[7; 32];
+pub(crate) const PROPERTY_KEY: &[u8] = &[7; 32];
 
 /// A running node; dropping it cuts all its streams.
 pub(crate) struct Node {

@@ -1,0 +1,76 @@
+//! What the chart renders and rejects with `gatewayApi.enabled`.
+
+use serde_json::{Value, json};
+
+use super::{
+    installation::rejects,
+    objects::find,
+    release::{Release, items, text},
+};
+
+const ENABLED: &str = "gatewayApi: {enabled: true}";
+const REMOTE: &str = "control.enabled=false,gatewayApi.tag=us,gatewayApi.server=control.test:7400";
+
+fn has_flag(workload: &Value, flag: &str) -> bool {
+    items(&workload["template"]["spec"]["containers"][0]["command"]).any(|it| it == flag)
+}
+
+#[test]
+fn one_value_connects_controller_job_and_edges() -> anyhow::Result<()> {
+    let (release, set) = (Release::new("tidegate")?, "networkPolicy.enabled=true");
+    let discovery = format!("ClusterRole/{}:tidegate-edge:discovery", release.namespace);
+    assert!(release.validate(ENABLED, set)?.contains(&discovery));
+    let objects = release.render(ENABLED, set)?;
+    let class = find(&objects, "GatewayClass", "tidegate")?;
+    assert_eq!(class["controllerName"], "tidegate.io/tidegate");
+    let controller = find(&objects, "Deployment", "tidegate-gateway-controller")?;
+    assert!(has_flag(controller, "--tag=kubernetes"));
+    let job = &find(&objects, "CronJob", "tidegate-setup")?["jobTemplate"]["spec"];
+    assert!(has_flag(job, "--gateway-tag=kubernetes"));
+    let secret = &controller["template"]["spec"]["volumes"][0]["secret"]["secretName"];
+    let mut rules = objects.iter().flat_map(|it| items(&it["rules"]));
+    assert!(rules.any(|rule| items(&rule["resourceNames"]).any(|it| it == secret)));
+
+    let mut settings = objects.iter().map(|it| text(&it["data"]["edge.toml"]));
+    assert!(settings.any(|it| it.contains(r#""tags" = ["kubernetes"]"#)));
+    let edges = &find(&objects, "Deployment", "tidegate-edge")?["template"]["spec"];
+    assert_eq!(edges["automountServiceAccountToken"], true);
+    let open = json!({"ports": [{"port": 10000, "endPort": 10999}]});
+    let policy = find(&objects, "NetworkPolicy", "tidegate-edge")?;
+    assert!(items(&policy["ingress"]).any(|it| *it == open));
+    Ok(())
+}
+
+#[test]
+fn a_release_without_nodes_takes_a_token() -> anyhow::Result<()> {
+    let set = format!("{REMOTE},gatewayApi.token=t,gatewayApi.ca=-----BEGIN");
+    let objects = Release::new("tidegate")?.render(ENABLED, &set)?;
+    let controller = find(&objects, "Deployment", "tidegate-gateway-controller")?;
+    assert!(has_flag(controller, "--server=control.test:7400"));
+    let secret = &controller["template"]["spec"]["volumes"][0]["secret"]["secretName"];
+    find(&objects, "Secret", text(secret)).map(drop)
+}
+
+#[test]
+fn values_that_cannot_work_are_rejected() -> anyhow::Result<()> {
+    let release = Release::new("tidegate")?;
+    for (set, expected) in [
+        ("edge.enabled=false", "needs edge.enabled"),
+        ("control.enabled=false", "gatewayApi.tag: required"),
+        (REMOTE, "gatewayApi.secret: required"),
+        ("gatewayApi.tag=EU", "/gatewayApi/tag"),
+        ("gatewayApi.token=t", "each needs the other"),
+        ("gatewayApi.ports.last=20000", "the technical port"),
+        ("edge.tags={!kubernetes}", "edge.tags: excludes"),
+    ] {
+        rejects(release.helm("template", ENABLED, set), expected)?;
+    }
+    Ok(())
+}
+
+#[test]
+fn an_upgrade_does_not_silently_give_edges_their_first_tag() -> anyhow::Result<()> {
+    let (release, set) = (Release::new("tidegate")?, "edge.tags={!internal}");
+    release.helm("install", "", set)?;
+    rejects(release.helm("upgrade", ENABLED, set), "untagged APIs")
+}
