@@ -169,8 +169,8 @@ impl PlainHooks for Certificates {
             .then(|| document.to_string()))
     }
 
-    fn reaches_edges(&self) -> bool {
-        true
+    fn status_edges(&self) -> Option<fn(&PeerEdge) -> bool> {
+        Some(|edge| !edge.nacks.is_empty())
     }
 
     fn status(

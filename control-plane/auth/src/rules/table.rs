@@ -204,6 +204,14 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
         ],
     ),
     (
+        "tidegate.admin.v1.GatewayService",
+        &[(
+            "GetRoutingStatus",
+            Read,
+            Environment(Permission::Gateway, R),
+        )],
+    ),
+    (
         "tidegate.admin.v1.LoginService",
         &[
             ("GetLoginMethods", Public, PerResource),

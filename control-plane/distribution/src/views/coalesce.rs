@@ -15,6 +15,9 @@ const WAIT_MAX: Duration = Duration::from_millis(200);
 pub(super) struct Coalescer {
     first: Option<Instant>,
     last: Option<Instant>,
+    is_urgent: bool,
+    /// The last change of gateways or routes, published or not.
+    last_routing: Option<Instant>,
 }
 
 impl Coalescer {
@@ -24,15 +27,28 @@ impl Coalescer {
         self.last = Some(now);
     }
 
+    /// Records a change of only gateways and routes. Their writer sends batches, so one that follows a quiet period does not wait.
+    pub(super) fn routing_changed(&mut self, now: Instant) {
+        let previous = self.last_routing.replace(now);
+        self.is_urgent |= previous.is_none_or(|previous| previous + QUIET_PERIOD <= now);
+        self.changed(now);
+    }
+
     /// Returns when to publish; `None` if nothing is pending.
     pub(super) fn due(&self) -> Option<Instant> {
         let (first, last) = self.first.zip(self.last)?;
+        if self.is_urgent {
+            return Some(first);
+        }
         Some((last + QUIET_PERIOD).min(first + WAIT_MAX))
     }
 
     /// Clears the pending changes, which are being published.
     pub(super) fn clear(&mut self) {
-        *self = Self::default();
+        *self = Self {
+            last_routing: self.last_routing,
+            ..Self::default()
+        };
     }
 }
 
@@ -47,6 +63,22 @@ mod tests {
         assert_eq!(coalescer.due(), None);
         coalescer.changed(start);
         assert_eq!(coalescer.due(), Some(start + QUIET_PERIOD));
+    }
+
+    #[test]
+    fn a_route_waits_only_if_it_closely_follows_another() {
+        let (mut now, mut coalescer) = (Instant::now(), Coalescer::default());
+        for (pause, wait) in [
+            (Duration::ZERO, Duration::ZERO),
+            (QUIET_PERIOD / 2, QUIET_PERIOD),
+            (QUIET_PERIOD, Duration::ZERO),
+        ] {
+            now += pause;
+            coalescer.routing_changed(now);
+            coalescer.changed(now);
+            assert_eq!(coalescer.due(), Some(now + wait));
+            coalescer.clear();
+        }
     }
 
     #[test]

@@ -64,7 +64,10 @@ impl Publisher {
                     if changed.is_err() {
                         return;
                     }
-                    coalescer.changed(Instant::now());
+                    match views.take_routing_change() {
+                        true => coalescer.routing_changed(Instant::now()),
+                        false => coalescer.changed(Instant::now()),
+                    }
                 }
                 changed = status.changed() => {
                     if changed.is_err() {

@@ -5,6 +5,7 @@ use std::{collections::HashMap, sync::Arc};
 use parking_lot::Mutex;
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::SigningKeys;
+use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::LiveChange;
 use tidegate_storage::StateDb;
 use tidegate_sync::{
@@ -20,7 +21,7 @@ use super::{
     deltas::{self, DeltaCache, DeltaKey},
     follow,
     publisher::Publisher,
-    trees::{RootMismatch, TrackedView, Unpublished, ViewTrees},
+    trees::{RootMismatch, TrackedView, Unpublished, ViewTrees, is_routing},
 };
 
 /// Receiver of the latest published version of one view.
@@ -41,6 +42,8 @@ struct Inner {
     trees: ViewTrees,
     /// One channel per watched view.
     newest: HashMap<String, watch::Sender<Option<Arc<PublishedView>>>>,
+    /// Whether all changes since the publisher last asked are of gateways and routes; `None` without a change.
+    is_only_routing: Option<bool>,
 }
 
 impl Views {
@@ -117,6 +120,20 @@ impl Views {
         // It cannot fail, because `self` holds the sender.
         let _ = self.built_index().wait_for(|built| *built >= index).await;
         self.inner.lock().trees.roots().collect()
+    }
+
+    /// Raises the `active_revision` of the edges that run the newest content of their views. A view gets no new revision from
+    /// changes that do not concern it, or that cancel each other.
+    pub fn advance_current(&self, edges: &mut [PeerEdge]) {
+        // Read first, so that the roots are at least as new.
+        let index = self.index();
+        let roots: HashMap<String, Hash> = self.inner.lock().trees.roots().collect();
+        for edge in edges {
+            let root = roots.get(&edge.view_id);
+            if root.is_some_and(|root| edge.active_root[..] == root[..]) {
+                edge.active_revision = edge.active_revision.max(index);
+            }
+        }
     }
 
     /// Subscribes to keyset additions.
@@ -214,7 +231,14 @@ impl Views {
     }
 
     pub(super) fn change(&self, revision: u64, change: &LiveChange) {
-        self.inner.lock().trees.change(revision, change);
+        let mut inner = self.inner.lock();
+        inner.trees.change(revision, change);
+        *inner.is_only_routing.get_or_insert(true) &= is_routing(&change.kind);
+    }
+
+    /// Returns whether gateways or routes, and no other objects, have changed since the last call.
+    pub(super) fn take_routing_change(&self) -> bool {
+        self.inner.lock().is_only_routing.take() == Some(true)
     }
 
     pub(super) fn add(&self, view_id: String, view: TrackedView) {

@@ -9,7 +9,10 @@ use std::{
     sync::Arc,
 };
 
-use tidegate_model::{TagError, TagSelector};
+use tidegate_model::{
+    TagError, TagSelector,
+    gateway::{GATEWAY_KIND, ROUTE_KIND},
+};
 use tidegate_state::{EnvironmentId, LiveChange, ReadError, ViewRecord, query};
 use tidegate_sync::{edge::Position, node::PublishedView};
 use tidegate_view::{Hash, Manifest, SignedManifest, ViewTree};
@@ -97,6 +100,11 @@ impl<'a> LiveObject<'a> {
     }
 }
 
+/// Returns whether a kind of object is that of gateways or of routes.
+pub(super) fn is_routing(kind: &str) -> bool {
+    [GATEWAY_KIND, ROUTE_KIND].contains(&kind)
+}
+
 /// All views of this node.
 #[derive(Debug, Default)]
 pub struct ViewTrees {
@@ -181,8 +189,13 @@ impl TrackedView {
 
     /// Inserts an object into the tree; returns false if it does not belong to the view.
     fn put(&mut self, object: &LiveObject<'_>) -> bool {
-        let is_entitled =
-            || object.is_everywhere || self.selector.entitles(&object.tags, &object.plan_tags);
+        let is_entitled = || match is_routing(object.kind) {
+            // An edge without tags gets every API, but must not open the ports of every cluster or get its keys.
+            true => !self.selector.inclusions().is_disjoint(&object.tags),
+            false => {
+                object.is_everywhere || self.selector.entitles(&object.tags, &object.plan_tags)
+            }
+        };
         let Some(hash) = object.object_hash.filter(|_| is_entitled()) else {
             return false;
         };
@@ -433,6 +446,25 @@ mod tests {
         assert_ne!(root_at(&trees, 3), EMPTY_ROOT);
         trees.change(4, &put("api", 1, &["b"]));
         assert_eq!(root_at(&trees, 4), EMPTY_ROOT);
+    }
+
+    #[test]
+    fn gateways_and_routes_are_only_in_views_that_name_their_tag() {
+        for kind in [GATEWAY_KIND, ROUTE_KIND] {
+            for (tags, has_it) in [
+                (&["EU", "us"][..], true),
+                (&["us"][..], false),
+                (&[][..], false),
+            ] {
+                let mut trees = trees(tags, 1);
+                let change = LiveChange {
+                    kind: kind.to_owned(),
+                    ..put("eu.main", 1, &["eu"])
+                };
+                trees.change(2, &change);
+                assert_eq!(root_at(&trees, 2) != EMPTY_ROOT, has_it, "{kind} {tags:?}");
+            }
+        }
     }
 
     #[test]

@@ -9,6 +9,7 @@ use tidegate_control_admin_core::registry::{
     Registration::{Plain, Rules},
     Registry,
 };
+use tidegate_control_admin_gateways::RoutingKind;
 use tidegate_control_admin_governance::{
     reviews::ReviewRules,
     scores::{Functions, Rulesets},
@@ -50,6 +51,8 @@ pub(super) const KINDS: Registry = Registry(&[
     Plain(&Dashboards),
     Plain(&Portals),
     Plain(&Certificates),
+    Plain(&RoutingKind::Gateway),
+    Plain(&RoutingKind::Route),
     Rules(Kind::Api, &ApiRules),
     Rules(Kind::SharedPolicyGroup, &AssetRules),
     Rules(Kind::Dictionary, &AssetRules),

@@ -7,6 +7,7 @@ use tidegate_control_admin_certificates as certificates;
 use tidegate_control_admin_cluster::cluster::{Rotation, renew_authority};
 use tidegate_control_admin_cluster::secrets::Rotator;
 use tidegate_control_admin_core::Store;
+use tidegate_control_admin_gateways::follow_apis;
 use tidegate_control_admin_governance::audit;
 use tidegate_control_admin_monitoring::{alerts, alerts::Evaluator, inbox, notifiers};
 use tidegate_control_admin_subscriptions::webhooks::{Leases, remove_closed_queues};
@@ -53,6 +54,7 @@ pub(super) fn spawn(
     tasks.spawn("rollouts", rollouts::Leader::new(store(), edges()).run());
     tasks.spawn("alerts", Evaluator::new(sources).run());
     tasks.spawn("certificates", certificates::Leader(orders).run());
+    tasks.spawn("route references", follow_apis(store()));
     tasks.spawn("inboxes", inbox::deliver(store()));
     tasks.spawn("expiry notices", notifiers::announce_expiries(store()));
     if let Some(export) = parts.audit_export.clone() {

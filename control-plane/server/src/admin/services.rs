@@ -20,6 +20,7 @@ use tidegate_control_admin_cluster::{
 use tidegate_control_admin_core::{
     Store, resource_calls::ResourceService, traffic::Traffic, watch::WatchService,
 };
+use tidegate_control_admin_gateways::GatewayService;
 use tidegate_control_admin_governance::{
     audit::AuditService, reviews::ReviewService, scores::ScoreService,
 };
@@ -63,8 +64,8 @@ use tidegate_proto::{
         cluster_service_server::ClusterServiceServer, debug_service_server::DebugServiceServer,
         edge_service_server::EdgeServiceServer,
         environment_service_server::EnvironmentServiceServer,
-        login_service_server::LoginServiceServer, media_service_server::MediaServiceServer,
-        member_service_server::MemberServiceServer,
+        gateway_service_server::GatewayServiceServer, login_service_server::LoginServiceServer,
+        media_service_server::MediaServiceServer, member_service_server::MemberServiceServer,
         migration_service_server::MigrationServiceServer,
         notifier_service_server::NotifierServiceServer, page_service_server::PageServiceServer,
         quota_service_server::QuotaServiceServer, recovery_service_server::RecoveryServiceServer,
@@ -123,7 +124,16 @@ pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes 
     };
 
     let mut routes = RoutesBuilder::default();
-    let resources = ResourceService(store.clone(), Arc::clone(&parts.edges));
+    let resources = ResourceService(
+        store.clone(),
+        Arc::clone(&parts.edges),
+        Arc::clone(&parts.views),
+    );
+    let gateways = GatewayService {
+        store: store.clone(),
+        edges: Arc::clone(&parts.edges),
+        views: Arc::clone(&parts.views),
+    };
     let scores = ScoreService::new(store.clone(), scorer, tasks.clone());
     routes
         .add_service(ResourceServiceServer::new(resources))
@@ -132,6 +142,7 @@ pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes 
             calls.clone(),
         )))
         .add_service(CertificateServiceServer::new(CertificateService(orders)))
+        .add_service(GatewayServiceServer::new(gateways))
         .add_service(ReviewServiceServer::new(ReviewService(store.clone())))
         .add_service(AuditServiceServer::new(AuditService(store.clone())))
         .add_service(

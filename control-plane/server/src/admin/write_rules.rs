@@ -18,6 +18,7 @@ use tidegate_control_admin_core::{
     audit_settings::AuditSettings,
     write_rules::{Authorization, WriteRules},
 };
+use tidegate_control_admin_gateways::PublishRoutes;
 use tidegate_control_admin_governance::{
     audit::AuditRecords, restricted_tags::TagRestrictions, reviews::RequiredReviews,
     scores::MinimumScore,
@@ -77,6 +78,7 @@ pub(super) fn write_rules(
         Box::new(switches),
         Box::new(older_edges),
         // The records of all of it.
+        Box::new(PublishRoutes),
         Box::new(switch_times),
         Box::new(UsedIds),
         Box::new(AuditRecords(audit)),

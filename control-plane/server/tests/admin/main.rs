@@ -15,6 +15,7 @@ mod deployments;
 mod document_text;
 mod drafts;
 mod edge;
+mod gateways;
 mod identity;
 mod impact;
 mod managed;

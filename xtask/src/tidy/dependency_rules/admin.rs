@@ -168,6 +168,20 @@ pub(super) const RULES: &[Rule] = &[
         never: &["openraft", "rocksdb"],
     },
     Rule {
+        name: "tidegate-control-admin-gateways",
+        workspace: &[
+            "tidegate-certificate",
+            "tidegate-control-access",
+            "tidegate-control-admin-core",
+            "tidegate-control-distribution",
+            "tidegate-model",
+            "tidegate-proto",
+            "tidegate-sealing",
+            "tidegate-state",
+        ],
+        never: &["openraft", "rocksdb"],
+    },
+    Rule {
         name: "tidegate-control-admin-cluster",
         workspace: &[
             "tidegate-backup",

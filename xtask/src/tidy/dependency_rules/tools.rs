@@ -44,6 +44,19 @@ pub(super) const RULES: &[Rule] = &[
         ],
         never: &["openraft", "rocksdb"],
     },
+    // An ordinary client of the control plane.
+    Rule {
+        name: "tidegate-gateway-controller",
+        workspace: &[
+            "tidegate-certificate",
+            "tidegate-identity",
+            "tidegate-model",
+            "tidegate-net",
+            "tidegate-proto",
+            "tidegate-wire",
+        ],
+        never: &["openraft", "rocksdb"],
+    },
     leaf("tidegate-system-tests", &[]),
     leaf("tidegate-testkit", &[]),
     Rule {

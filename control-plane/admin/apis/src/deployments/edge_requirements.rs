@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::{
     ErrorCode,
-    api::NATIVE_KAFKA,
+    api::{NATIVE_KAFKA, RouteListener},
     edge_requirement,
     ignored_tenants::has_ignorable_tenants,
     lenient::Lenient as _,
@@ -90,6 +90,7 @@ impl WriteRule for EdgeRequirements {
 pub fn new_settings(definition: &Value) -> Vec<&'static str> {
     let mut found = policies_with_new_settings(definition);
     found.extend(kafka_endpoint_choice(definition));
+    found.extend(RouteListener::of_definition(definition).map(|_| "the route listener"));
     found
 }
 

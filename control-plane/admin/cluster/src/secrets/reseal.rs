@@ -8,7 +8,7 @@ use tidegate_control_admin_core::{AdminError, PreparedWrite, etag};
 use tidegate_control_auth::keys::Keyring;
 use tidegate_model::{
     Kind,
-    certificate::{CERTIFICATE_KIND, Certificate},
+    certificate::Certificate,
     notifier::{Channel, Notifier},
 };
 use tidegate_sealing::{PropertyRef, SealingKey, webhook::Credential};
@@ -32,12 +32,13 @@ pub(super) enum Part {
 }
 
 impl Part {
-    pub(super) const ALL: [Self; 6] = [
+    pub(super) const ALL: [Self; 7] = [
         Self::Apis,
         Self::Subscriptions,
         Self::Documents(Kind::Notifier),
         Self::Documents(Kind::Certificate),
         Self::Documents(Kind::CertificateStatus),
+        Self::Documents(Kind::Gateway),
         Self::Documents(Kind::Specification),
     ];
 }
@@ -205,13 +206,14 @@ impl Planner {
             Kind::CertificateStatus => Credential::AcmeAccount
                 .reseal(key, sealed)
                 .or_else(|| Credential::CertificateKey.reseal(key, sealed)),
+            Kind::Gateway => Credential::CertificateKey.reseal(key, sealed),
             Kind::Specification => key.reseal(PropertyRef::of_specification(id), sealed),
             _ => None,
         };
         changes.target(ResourceKind::Document, documents(kind).qualify(id));
         changes.visit(&Value::Null, &document, &reseal);
-        if kind == Kind::Certificate {
-            let object = self.live(state, CERTIFICATE_KIND, id, &mut changes)?;
+        if matches!(kind, Kind::Certificate | Kind::Gateway) {
+            let object = self.live(state, kind.name(), id, &mut changes)?;
             changes.search(&object, &reseal);
         }
         Ok(changes.into_op(&self.environment).map(write_of))

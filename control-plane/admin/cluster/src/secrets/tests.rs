@@ -11,7 +11,7 @@ use tidegate_state::{
     ApiRecord, ApplicationRecord, Applications, Collection as _, DocumentRecord, KeyRecord,
     MemoryState, Reply, SigningSecretRecord, StateReader as _, SubscriptionRecord,
     SubscriptionStatus, Table, Txn, WebhookRecord,
-    op::{Deploy, PutApi, PutFallback, PutSecrets, PutSubscription},
+    op::{Deploy, PublishRouting, PutApi, PutFallback, PutSecrets, PutSubscription},
     query,
     record::RotationPhase,
 };
@@ -92,6 +92,16 @@ fn filled(key: &SealingKey) -> Cluster {
     };
     cluster.write(review.put_op(ENV, SHOP));
     add_credentials(&mut cluster, key);
+    let sealed = Credential::CertificateKey.seal(key, "value").unwrap();
+    let gateway = json!({"backendCertificate": {"key": sealed}});
+    put(&mut cluster, Kind::Gateway, &gateway);
+    cluster.write(PublishRouting {
+        environment: ENV.clone(),
+        kind: "gateway".into(),
+        id: "d".into(),
+        object: bytes(&gateway),
+        tag: "eu".into(),
+    });
     cluster
 }
 

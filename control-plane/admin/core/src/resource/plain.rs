@@ -104,13 +104,13 @@ pub trait PlainHooks: KindRules {
         Ok(Some(String::from_utf8_lossy(&record.document).into_owned()))
     }
 
-    /// Returns whether edges load resources of this kind, and so can reject them.
-    fn reaches_edges(&self) -> bool {
-        false
+    /// Returns the filter of the edges that [`Self::status`] needs, if edges load resources of this kind.
+    fn status_edges(&self) -> Option<fn(&PeerEdge) -> bool> {
+        None
     }
 
-    /// Returns what the cluster knows about a resource besides its document. If the kind [reaches edges](Self::reaches_edges),
-    /// it gets those of the environment that reject any object.
+    /// Returns what the cluster knows about a resource besides its document. It gets the connected edges of the environment
+    /// that pass [`Self::status_edges`].
     fn status(
         &self,
         _viewer: Viewer<'_>,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 use tidegate_control_access::Principal;
-use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_control_distribution::{edges::EdgeDirectory, views::Views};
 use tidegate_model::ErrorCode;
 use tidegate_proto::{
     admin::v1::{
@@ -33,21 +33,22 @@ const BATCH: usize = 8;
 
 /// Serves `tidegate.admin.v1.ResourceService`.
 #[derive(Debug)]
-pub struct ResourceService(pub Store, pub Arc<EdgeDirectory>);
+pub struct ResourceService(pub Store, pub Arc<EdgeDirectory>, pub Arc<Views>);
 
 impl ResourceService {
-    async fn rejecting_edges(&self, kind: Plain, environment: &EnvironmentId) -> Vec<PeerEdge> {
-        if !kind.0.reaches_edges() {
+    async fn status_edges(&self, kind: Plain, environment: &EnvironmentId) -> Vec<PeerEdge> {
+        let Some(is_needed) = kind.0.status_edges() else {
             return Vec::new();
-        }
-        self.1
+        };
+        let mut edges = self
+            .1
             .filter_map(|edge| {
-                (edge.connected
-                    && edge.environment == environment.as_str()
-                    && !edge.nacks.is_empty())
-                .then(|| edge.clone())
+                (edge.connected && edge.environment == environment.as_str() && is_needed(edge))
+                    .then(|| edge.clone())
             })
-            .await
+            .await;
+        self.2.advance_current(&mut edges);
+        edges
     }
 }
 
@@ -64,7 +65,7 @@ impl resource_service_server::ResourceService for ResourceService {
             &body.kind,
             &body.resource,
         )?;
-        let edges = self.rejecting_edges(named.kind, &named.environment).await;
+        let edges = self.status_edges(named.kind, &named.environment).await;
         let read = self.0.read_as(
             &call,
             move |state, principal, _revision| match find_implicit(state, &named)? {
@@ -89,7 +90,7 @@ impl resource_service_server::ResourceService for ResourceService {
             &body.page_token,
             &[kind.name(), &environment],
         )?;
-        let edges = self.rejecting_edges(kind, &environment).await;
+        let edges = self.status_edges(kind, &environment).await;
         let work = move |state: &dyn StateReader, principal: &Principal<'_>, revision| {
             lookup::environment(state, &environment)?;
             let implicit = kind

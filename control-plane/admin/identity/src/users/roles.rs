@@ -2,13 +2,16 @@
 
 use serde_json::Value;
 use tidegate_control_access::{Membership, ROLES, decode};
-use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::plain::PlainHooks};
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    resource::{check_level, plain::PlainHooks},
+};
 use tidegate_model::{
     ErrorCode, Violation,
     access::{ROLE, ROLE_NAME_BYTES_MAX, Role, built_in_roles, check_access_name},
     document::PlainKind,
 };
-use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
 
 pub struct Roles;
 
@@ -36,7 +39,7 @@ impl PlainHooks for Roles {
 
     fn on_put(
         &self,
-        _state: &dyn StateReader,
+        state: &dyn StateReader,
         _write: &mut PreparedWrite,
         _environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
@@ -53,14 +56,15 @@ impl PlainHooks for Roles {
             )
             .into());
         }
-        let scope = |record: &DocumentRecord| {
-            Ok::<_, AdminError>(
-                Role::read("", &decode(record)?)
-                    .map_err(AdminError::Invalid)?
-                    .scope,
-            )
+        let read = |record: &DocumentRecord| -> Result<Role, AdminError> {
+            Role::read("", &decode(record)?).map_err(AdminError::Invalid)
         };
-        let (before, after) = (before.map(scope).transpose()?, scope(record)?);
+        let role = read(record)?;
+        // An older node cannot read a role with a permission that it does not know.
+        if role.document().pointer("/permissions/GATEWAY").is_some() {
+            check_level(state, "the permission GATEWAY", level::GATEWAYS)?;
+        }
+        let (before, after) = (before.map(read).transpose()?.map(|it| it.scope), role.scope);
         match before.filter(|before| *before != after) {
             Some(before) => Err(Violation::new(
                 "scope",

@@ -3,7 +3,10 @@
 use std::collections::{BTreeSet, HashMap};
 
 use tidegate_control_admin_core::{AdminError, DraftSummary};
-use tidegate_model::check_name;
+use tidegate_model::{
+    check_name,
+    gateway::{GATEWAY_KIND, KEYLESS_API_PREFIX},
+};
 use tidegate_proto::analytics::v1::{Dimension, LogRecord};
 use tidegate_state::{ApiId, ApplicationId, EnvironmentId, PlanId, StateReader, query};
 
@@ -20,6 +23,9 @@ pub(super) fn find(
     }
     let mut found = environments.iter().map(|environment| {
         Ok(match dimension {
+            Dimension::Api | Dimension::Plan if gateway_tags(state, environment, id)?.is_some() => {
+                Some(id.to_owned())
+            }
             Dimension::Api => {
                 query::api(state, environment, &ApiId::unchecked(id))?.map(|api| api.value.name)
             }
@@ -32,6 +38,19 @@ pub(super) fn find(
         })
     });
     found.find_map(Result::transpose).transpose()
+}
+
+/// Returns the sharding tags of a gateway, if `id` is that of its keyless API, which exists only on edges.
+pub(super) fn gateway_tags(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    id: &str,
+) -> Result<Option<Vec<String>>, AdminError> {
+    let name = id.strip_prefix(KEYLESS_API_PREFIX);
+    let Some(name) = name.filter(|name| check_name(name).is_ok()) else {
+        return Ok(None);
+    };
+    Ok(query::live(state, environment, GATEWAY_KIND, name)?.map(|live| live.value.tags))
 }
 
 fn plan(

@@ -9,9 +9,14 @@ use tidegate_control_admin_core::{
     lookup::existing,
     paging, resource,
 };
-use tidegate_model::access::{Action, Permission};
+use tidegate_model::{
+    access::{Action, Permission},
+    gateway::KEYLESS_API_PREFIX,
+};
 use tidegate_proto::analytics::v1::Filter;
 use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader, level, query};
+
+use super::names::gateway_tags;
 
 const VALUES_MAX: usize = 100;
 const VALUE_BYTES_MAX: usize = 2048;
@@ -56,13 +61,21 @@ impl Scope {
         )?;
         let mut is_consumer = owns_applications && apis != Visible::All && filter.apis.is_empty();
         for api in &mut filter.apis {
-            let found =
-                existing(lookup::api(state, environment, api))?.map(|found| found.value.id.into());
+            // No API can hide the requests of a gateway by its name.
+            let found = match gateway_tags(state, environment, api)? {
+                Some(_) => None,
+                None => existing(lookup::api(state, environment, api))?
+                    .map(|found| found.value.id.into()),
+            };
             let id = match found {
                 Some(id) => id,
                 // A consumer must not learn which APIs exist.
                 None if owns_applications => api.clone(),
-                None if apis == Visible::All && is_id(api) => api.clone(),
+                None if apis == Visible::All
+                    && (is_id(api) || api.starts_with(KEYLESS_API_PREFIX)) =>
+                {
+                    api.clone()
+                }
                 None => return Err(AdminError::not_found("API", api)),
             };
             if !apis.contains(&id) && owns_applications {

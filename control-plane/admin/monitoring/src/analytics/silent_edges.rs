@@ -6,12 +6,12 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_analytics::{Analytics, StoreError};
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::ErrorCode;
+use tidegate_model::{ErrorCode, tags::fold};
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{EnvironmentId, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
 
-use super::scope::Scope;
+use super::{names::gateway_tags, scope::Scope};
 
 const NAMES_MAX: usize = 100;
 /// Time for an edge to send its first batch.
@@ -87,6 +87,10 @@ fn serves_any(
     tags: &[String],
 ) -> Result<bool, AdminError> {
     for api in apis {
+        let gateway = gateway_tags(state, environment, api)?;
+        if gateway.is_some_and(|own| tags.iter().any(|tag| own.contains(&fold(tag)))) {
+            return Ok(true);
+        }
         let live = query::live(state, environment, "api", api)?;
         if live.is_some_and(|live| Entitlement::new(environment, live.value).includes_tags(tags)) {
             return Ok(true);

@@ -143,6 +143,21 @@ impl Cluster {
         documents: &[Value],
         request: ApplyRequest,
     ) -> Result<Vec<ApplyResult>, AdminError> {
+        let is_dry_run = request.dry_run;
+        let (write, results) = self.prepare(user, documents, request)?;
+        if !is_dry_run {
+            self.commit(user, write)?;
+        }
+        Ok(results)
+    }
+
+    /// Returns the write of a request after all rules, and its results.
+    pub(super) fn prepare(
+        &self,
+        user: &str,
+        documents: &[Value],
+        request: ApplyRequest,
+    ) -> Result<(PreparedWrite, Vec<ApplyResult>), AdminError> {
         let source = |document: &Value| SourceDocument {
             name: "file".into(),
             content: document.to_string().into(),
@@ -178,10 +193,7 @@ impl Cluster {
                 .notices
                 .extend(notices.about(&result.kind, &result.id).map(render::notice));
         }
-        if !request.dry_run {
-            self.commit(user, write)?;
-        }
-        Ok(results)
+        Ok((write, results))
     }
 
     pub(super) fn commit(&mut self, actor: &str, write: PreparedWrite) -> Result<(), AdminError> {

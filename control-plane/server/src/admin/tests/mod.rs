@@ -5,6 +5,7 @@ mod certificates;
 mod cluster;
 mod dictionaries;
 mod exclusions;
+mod gateways;
 mod impact;
 mod indexes;
 mod kafka_switch;

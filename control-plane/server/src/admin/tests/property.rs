@@ -13,7 +13,10 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{ApplyRequest, apply_result::Outcome};
 use tidegate_state::query;
 
-use super::cluster::{Cluster, ENV, api, dictionary, group, manifest, members, running, with};
+use super::{
+    cluster::{Cluster, ENV, api, dictionary, group, manifest, members, running, with},
+    gateways::fixture,
+};
 
 const SEEDS: u64 = 10;
 const WRITES: usize = 60;
@@ -234,4 +237,73 @@ fn no_write_of_one_team_changes_what_serves_another() {
         }
     }
     assert!(accepted > 50, "only {accepted} writes were accepted");
+}
+
+/// Returns a write of team B, of the namespace `b` through its controller, or of another cluster's controller.
+fn random_routing_write(random: &mut StdRng) -> (&'static str, Value) {
+    let [id, name] = [(); 2].map(|()| *["pay", "Payments", "b1", "b2"].choose(random).unwrap());
+    let host = ["", "SHOP.example", "*.example", "b.example"]
+        .choose(random)
+        .unwrap();
+    let prefix = format!("{host}{}", PATHS.choose(random).unwrap());
+    let api = random.random_bool(0.8).then_some(name);
+    match random.random_range(0..10) {
+        0 | 1 => (
+            "bob",
+            with(fixture::consenting(id, &["*"]), "metadata.name", name),
+        ),
+        2 => (
+            *["bob", "us"].choose(random).unwrap(),
+            fixture::route("a", &prefix, api),
+        ),
+        3 => (
+            "us",
+            with(
+                fixture::gateway("eu", "main", 81),
+                "spec.tag",
+                *["eu", "us"].choose(random).unwrap(),
+            ),
+        ),
+        _ => ("eu", fixture::route("b", &prefix, api)),
+    }
+}
+
+#[test]
+fn no_route_or_api_of_one_team_takes_the_protected_requests_of_another() {
+    let served = |cluster: &Cluster| {
+        [("gateway", "eu.main"), ("route", "eu.a"), ("api", "pay")]
+            .map(|(kind, id)| fixture::object(cluster, kind, id))
+    };
+    let mut accepted = 0;
+    for seed in 0..SEEDS {
+        let (mut cluster, mut random) = (fixture::with_gateway(), StdRng::seed_from_u64(seed));
+        let pay = |name: &str| with(fixture::consenting("pay", &["a"]), "metadata.name", name);
+        cluster.deploy("ada", &[pay("Payments")]).unwrap();
+        cluster
+            .draft(
+                "eu",
+                &[fixture::route(
+                    "a",
+                    "shop.example/payments",
+                    Some("Payments"),
+                )],
+            )
+            .unwrap();
+        // The name in the route is now free.
+        cluster.deploy("ada", &[pay("Renamed")]).unwrap();
+        let before = served(&cluster);
+        for _ in 0..WRITES {
+            let (user, document) = random_routing_write(&mut random);
+            let context = format!("seed {seed}: {user} wrote {document}");
+            accepted += usize::from(cluster.deploy(user, &[document]).is_ok());
+            assert_eq!(served(&cluster), before, "{context}");
+            // Edges hold back a rule without an API themselves.
+            let other = fixture::object(&cluster, "route", "eu.b");
+            let (parent, rule) = (&other["route"]["parents"][0], &other["route"]["rules"][0]);
+            let prefix = rule["matches"][0]["path"]["prefix"].as_str().unwrap_or("/");
+            let is_apart = parent["hosts"][0] == "b.example" || !"/payments/v1".starts_with(prefix);
+            assert!(rule["api"].is_null() || is_apart, "{context}");
+        }
+    }
+    assert!(accepted > 100, "only {accepted} writes were accepted");
 }

@@ -1,0 +1,61 @@
+//! Updates the references that the write of an API has left: those of too many routes, and of a route that was stored at the same
+//! time. Until then their rules respond 500.
+
+use std::time::Duration;
+
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall, paging};
+use tidegate_state::{StateReader, derived::DerivedIndex as _, query};
+use tokio::time::sleep;
+
+use crate::{index::RoutingIndex, references::Resolver};
+
+const ACTOR: &str = "routes";
+const INTERVAL: Duration = Duration::from_secs(1);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Keeps the references of all routes up to date, while this node leads.
+pub async fn follow_apis(store: Store) {
+    let mut checked = 0;
+    loop {
+        sleep(INTERVAL).await;
+        let revision = store.local_revision();
+        if revision == checked || !store.consensus().status().is_leader {
+            continue;
+        }
+        match update_all(&store).await {
+            Ok(()) => checked = revision,
+            Err(error) => tracing::warn!(?error, "cannot update the APIs of routes; trying again"),
+        }
+    }
+}
+
+async fn update_all(store: &Store) -> Result<(), AdminError> {
+    let is_current = |state: &dyn StateReader| update_references(state).map(|it| it.ops.is_empty());
+    while !store.read_unbounded(is_current).await? {
+        let call = WriteCall::once(Call::internal(ACTOR, WRITE_TIMEOUT));
+        store.write(&call, update_references).await?;
+    }
+    Ok(())
+}
+
+/// Prepares the next write that publishes routes with outdated references. It is empty if there are none.
+pub fn update_references(state: &dyn StateReader) -> Result<PreparedWrite, AdminError> {
+    let mut environments = Vec::new();
+    paging::for_each(
+        |after| query::environments(state, after, query::PAGE_MAX),
+        |stored| environments.push(stored.value.id),
+    )?;
+    for environment in &environments {
+        let index = RoutingIndex::of(state, environment)?;
+        let resolver = Resolver {
+            state,
+            environment,
+            index: &index,
+        };
+        let outdated = resolver.outdated(|_| true)?;
+        if !outdated.is_empty() {
+            return resolver.republish(&outdated);
+        }
+    }
+    Ok(PreparedWrite::default())
+}

@@ -1,0 +1,35 @@
+//! The kinds `Gateway` and `Route`.
+//!
+//! Each belongs to the sharding tag with which its name begins, and only edges that name this tag get it. Neither is deployed:
+//! [`PublishRoutes`] derives the object for edges in the write that stores the document. A route's object also has the IDs of the
+//! APIs that its rules name, so it is published again when such an API comes or goes.
+//!
+//! References may dangle, and [`routing_status`] reports them. A tag can have thousands of routes, so writes and status read one
+//! derived index instead of the documents.
+
+#![allow(
+    clippy::missing_errors_doc,
+    missing_debug_implementations,
+    reason = "only a node uses this crate, and every failure is an `AdminError`"
+)]
+
+mod index;
+mod keys;
+mod kind;
+mod leader;
+mod protected_routes;
+mod protection;
+mod publish;
+mod references;
+mod rights;
+mod service;
+mod status;
+mod stored;
+
+pub use self::{
+    kind::RoutingKind,
+    leader::{follow_apis, update_references},
+    publish::PublishRoutes,
+    service::GatewayService,
+    status::routing_status,
+};

@@ -1,0 +1,71 @@
+//! The deployed APIs that have a route listener.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use memchr::memmem;
+use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, lookup};
+use tidegate_model::api::RouteListener;
+use tidegate_state::{
+    ApiId, EnvironmentId, StateReader,
+    derived::{DerivedIndex, Source},
+    query,
+};
+
+use crate::stored::object_bytes;
+
+#[derive(Clone, Default)]
+pub(super) struct Consents(BTreeMap<String, ConsentingApi>);
+
+#[derive(Clone)]
+pub(super) struct ConsentingApi {
+    listener: RouteListener,
+    pub is_started: bool,
+    pub object_hash: Bytes,
+    pub entitlement: Entitlement,
+}
+
+impl Consents {
+    /// Returns an API if it allows the routes of this namespace.
+    pub(super) fn find(&self, id: &ApiId, tag: &str, namespace: &str) -> Option<&ConsentingApi> {
+        self.0
+            .get(id.as_str())
+            .filter(|api| api.listener.allows(tag, namespace))
+    }
+}
+
+impl DerivedIndex for Consents {
+    type Scope = EnvironmentId;
+    type Error = AdminError;
+
+    fn sources(environment: &EnvironmentId) -> Vec<Source> {
+        vec![Source::live(environment, "api")]
+    }
+
+    fn refresh(
+        &mut self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+    ) -> Result<(), AdminError> {
+        self.0.remove(id);
+        let Some(live) = query::live(state, environment, "api", id)?.map(|it| it.value) else {
+            return Ok(());
+        };
+        // Most APIs need not be parsed.
+        if memmem::find(&object_bytes(state, &live.object_hash)?, br#""namespaces""#).is_none() {
+            return Ok(());
+        }
+        let object = lookup::object(state, &live.object_hash)?;
+        if let Some(listener) = RouteListener::of_definition(&object.definition) {
+            let api = ConsentingApi {
+                listener,
+                is_started: object.started,
+                object_hash: live.object_hash.clone(),
+                entitlement: Entitlement::new(environment, live),
+            };
+            self.0.insert(id.to_owned(), api);
+        }
+        Ok(())
+    }
+}

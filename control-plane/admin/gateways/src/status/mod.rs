@@ -1,0 +1,9 @@
+//! Whether gateways and routes work as written. Nothing of it is stored: it follows from the state and the reports of edges.
+
+mod consents;
+mod edges;
+mod problems;
+mod report;
+
+pub(crate) use self::report::resource_status;
+pub use self::report::routing_status;

@@ -1,0 +1,56 @@
+//! The stored documents, and their objects for edges.
+
+use bytes::Bytes;
+use serde::{Serialize, de::DeserializeOwned};
+use tidegate_control_access::encode;
+use tidegate_control_admin_core::AdminError;
+use tidegate_model::Kind;
+use tidegate_state::{Documents, EnvironmentId, StateReader, level, op::PublishRouting, query};
+
+pub(crate) const GATEWAYS: Documents<'static> = documents(Kind::Gateway);
+pub(crate) const ROUTES: Documents<'static> = documents(Kind::Route);
+/// An empty document for each tag. Every write of a protected route rewrites it, so that two such writes conflict.
+pub(crate) const ROUTE_LOCKS: Documents<'static> = documents(Kind::RouteLock);
+
+const fn documents(kind: Kind) -> Documents<'static> {
+    Documents {
+        kind: kind.name(),
+        level: level::GATEWAYS,
+        is_global: false,
+    }
+}
+
+/// Returns the tag of the gateway or route with this ID. A tag is a DNS label, so it has no dot.
+pub(crate) fn tag_of(id: &str) -> &str {
+    id.split_once('.').map_or(id, |(tag, _)| tag)
+}
+
+pub(crate) fn object_bytes(state: &dyn StateReader, hash: &[u8]) -> Result<Bytes, AdminError> {
+    query::object(state, &query::hash_of(hash)?)?
+        .ok_or_else(|| AdminError::Internal("a published object is missing".to_owned()))
+}
+
+/// Reads a published object. It is not validated again.
+pub(crate) fn object<T: DeserializeOwned>(
+    state: &dyn StateReader,
+    hash: &[u8],
+) -> Result<T, AdminError> {
+    serde_json::from_slice(&object_bytes(state, hash)?).map_err(|error| {
+        AdminError::Internal(format!("a published object does not parse: {error}"))
+    })
+}
+
+pub(crate) fn publish_op(
+    environment: &EnvironmentId,
+    kind: &str,
+    id: &str,
+    object: &impl Serialize,
+) -> PublishRouting {
+    PublishRouting {
+        environment: environment.clone(),
+        kind: kind.to_owned(),
+        id: id.to_owned(),
+        object: encode(object).into(),
+        tag: tag_of(id).to_owned(),
+    }
+}

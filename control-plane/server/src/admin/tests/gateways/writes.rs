@@ -1,0 +1,220 @@
+//! Who may store what, and what edges then get.
+
+use serde_json::{Value, json};
+use tidegate_control_admin_core::{
+    PreparedWrite,
+    authorization::Watcher,
+    lookup,
+    resource::plain::{PlainHooks as _, Viewer},
+};
+use tidegate_control_admin_gateways::RoutingKind;
+use tidegate_model::Kind;
+use tidegate_proto::admin::v1::apply_result::Outcome;
+use tidegate_state::{Collection as _, Op, level, op::DeleteEnvironment};
+
+use super::fixture::{
+    consenting, edge, gateway, object, problems, role, route, status, with_gateway,
+};
+use crate::admin::{
+    kinds::KINDS,
+    tests::{
+        cluster::{ADMIN, Cluster, ENV, api, with},
+        rules::assert_rejected,
+    },
+};
+
+fn https(tag: &str, certificate: &Value) -> Value {
+    let listener = json!({"name": "web", "certificates": [certificate]});
+    let ports = json!([{"port": 443, "protocol": "https", "listeners": [listener]}]);
+    with(gateway(tag, "tls", 443), "spec.ports", ports)
+}
+
+#[test]
+fn a_controller_writes_only_its_own_tag() {
+    let (mut cluster, main) = (with_gateway(), || gateway("eu", "main", 80));
+    assert_rejected(cluster.draft("ada", &[route("a", "/", None)]), "GATEWAY");
+    // Not even an unchanged one, which would confirm its content.
+    for document in [main(), route("a", "/", None)] {
+        assert_rejected(cluster.draft("us", &[document]), "confined");
+    }
+    assert_rejected(
+        cluster.draft("us", &[with(main(), "spec.tag", "us")]),
+        "begins with `us.`",
+    );
+    assert_rejected(
+        cluster.draft("us", &[with(main(), "metadata.name", "us.main")]),
+        "begins with `eu.`",
+    );
+    assert_rejected(cluster.draft("eu", &[consenting("a", &["a"])]), "Denied");
+}
+
+#[test]
+fn a_controller_reads_watches_and_deletes_only_its_own_tag() {
+    let (cluster, gateways) = (with_gateway(), lookup::documents(Kind::Gateway));
+    let (state, environment) = (&cluster.state, ENV);
+    let record = gateways.get(state, ENV, "eu.main").unwrap().unwrap().value;
+    for (user, is_allowed) in [("eu", true), ("us", false), ("ada", false)] {
+        let principal = &cluster.principal(user);
+        let viewer = Viewer {
+            state,
+            principal,
+            environment,
+            is_list: false,
+        };
+        let watcher = Watcher {
+            state,
+            principal,
+            environment,
+        };
+        let found = [
+            RoutingKind::Gateway
+                .view(viewer, &record)
+                .unwrap()
+                .is_some(),
+            KINDS
+                .rules(Kind::Route)
+                .sees_event(watcher, "eu.deleted")
+                .unwrap()
+                .unwrap(),
+            KINDS
+                .allows(state, principal, gateways.delete_op(ENV, "eu.main"))
+                .unwrap(),
+            status(&cluster, user, "eu", &[]).is_ok(),
+            status(&cluster, user, "", &[]).unwrap().gateways == 1,
+        ];
+        assert_eq!(found, [is_allowed; 5], "{user}");
+    }
+}
+
+#[test]
+fn a_bound_port_is_unique_in_its_tag() {
+    let mut cluster = with_gateway();
+    assert_rejected(
+        cluster.draft("eu", &[gateway("eu", "other", 80)]),
+        "ports[0].boundPort",
+    );
+    cluster.draft("us", &[gateway("us", "main", 80)]).unwrap();
+    cluster
+        .draft(
+            "eu",
+            &[gateway("eu", "main", 81), gateway("eu", "other", 80)],
+        )
+        .unwrap();
+}
+
+#[test]
+fn a_key_is_sealed_and_only_an_administrator_copies_it() {
+    let mut cluster = with_gateway();
+    let made = rcgen::generate_simple_self_signed(["a.test".to_owned()]).unwrap();
+    let (chain, key) = (made.cert.pem(), made.signing_key.serialize_pem());
+    let plain = json!({"certificate": format!("{chain}{key}"), "key": key});
+    cluster.draft("eu", &[https("eu", &plain)]).unwrap();
+    let published = object(&cluster, "gateway", "eu.tls");
+    assert!(!published.to_string().contains("PRIVATE"));
+    let sealed = &published["ports"][0]["listeners"][0]["certificates"][0];
+    for same in [&plain, sealed] {
+        let results = cluster.draft("eu", &[https("eu", same)]).unwrap();
+        assert_eq!(results[0].outcome(), Outcome::Unchanged);
+    }
+    assert_rejected(
+        cluster.draft("us", &[https("us", sealed)]),
+        "only an administrator",
+    );
+    cluster.draft(ADMIN, &[https("us", sealed)]).unwrap();
+
+    let broken = https("eu", &json!({"certificate": chain, "key": "none"}));
+    assert_rejected(
+        cluster.draft("eu", &[broken]),
+        "ports[0].listeners[0].certificates[0].key",
+    );
+    let mut validating = https("eu", &plain);
+    validating["spec"]["ports"][0]["clientValidation"] = json!({"caCertificates": "none"});
+    assert_rejected(
+        cluster.draft("eu", &[validating]),
+        "ports[0].clientValidation.caCertificates",
+    );
+}
+
+#[test]
+fn an_object_goes_with_its_document_or_its_environment() {
+    let mut cluster = with_gateway();
+    cluster
+        .draft("eu", &[route("main", "/", Some("shop"))])
+        .unwrap();
+    for (kind, op) in [
+        (
+            "route",
+            lookup::documents(Kind::Route).delete_op(ENV, "eu.main"),
+        ),
+        ("gateway", Op::from(DeleteEnvironment { id: ENV.clone() })),
+    ] {
+        assert!(object(&cluster, kind, "eu.main").is_object());
+        let write = PreparedWrite {
+            ops: vec![op],
+            ..PreparedWrite::default()
+        };
+        cluster.commit(ADMIN, write).unwrap();
+        assert!(object(&cluster, kind, "eu.main").is_null());
+    }
+}
+
+#[test]
+fn nothing_of_it_is_stored_before_its_feature_level() {
+    let mut cluster = Cluster::at_level(level::GATEWAYS - 1);
+    let documents = [
+        gateway("eu", "main", 80),
+        route("a", "/", None),
+        role("eu"),
+        consenting("shop", &["a"]),
+    ];
+    for document in documents.chunks(1) {
+        assert_rejected(cluster.draft(ADMIN, document), "needs feature level 7");
+    }
+    cluster.raise_level();
+    cluster.deploy(ADMIN, &documents).unwrap();
+    // The mark by which older edges reject it.
+    let deployed = object(&cluster, "api", "shop");
+    assert!(deployed["deployment_number"].is_string());
+}
+
+#[test]
+fn no_api_takes_the_id_of_a_keyless_api() {
+    assert_rejected(
+        Cluster::new().draft(ADMIN, &[api("gateway:eu.main", "/a")]),
+        "reserved for gateways",
+    );
+}
+
+#[test]
+fn a_tag_has_a_limited_number_of_gateways() {
+    let mut cluster = with_gateway();
+    let others = Vec::from_iter((1001..2000).map(|port| gateway("eu", &format!("g{port}"), port)));
+    for batch in others.chunks(200) {
+        cluster.draft(ADMIN, batch).unwrap();
+    }
+    assert_rejected(
+        cluster.draft("eu", &[gateway("eu", "last", 81)]),
+        "at most 1000 gateways",
+    );
+    cluster
+        .draft(
+            ADMIN,
+            &[gateway("eu", "main", 81), gateway("us", "main", 81)],
+        )
+        .unwrap();
+}
+
+#[test]
+fn reads_do_not_grow_with_the_routes() {
+    let mut cluster = with_gateway();
+    cluster
+        .deploy("ada", &[consenting("shop", &["*"])])
+        .unwrap();
+    let reads = [0..3, 3..4, 4..40, 40..41].map(|numbers| {
+        let routes = numbers.map(|n| route(&format!("n{n}"), &format!("/{n}"), Some("shop")));
+        cluster.draft("eu", &Vec::from_iter(routes)).unwrap();
+        assert!(problems(&cluster, &[edge()]).is_empty());
+        cluster.state.reads.take()
+    });
+    assert_eq!(reads[1], reads[3]);
+}
