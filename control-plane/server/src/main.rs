@@ -23,6 +23,7 @@ use std::{
 use anyhow::Context as _;
 use clap::Parser as _;
 use tidegate_telemetry::{LogFormat, output};
+use tokio::runtime::{Builder, Runtime};
 
 use self::config::{Config, RawConfig};
 
@@ -35,6 +36,8 @@ const FILES_MIN: u64 = 4_096;
 /// that is down at `warn`: a million lines a day.
 const LOG_FILTER: &str = "info,openraft=warn,openraft::core::heartbeat=error,openraft::replication=error,\
                           openraft::engine::handler::replication_handler=error";
+/// Default log filter of the controller. kube logs a response that it cannot parse, which may have Secrets.
+const CONTROLLER_LOG_FILTER: &str = "info,kube_client=off,kube_runtime=off";
 
 /// Runs one node of the Tidegate control plane.
 #[derive(Debug, clap::Parser)]
@@ -72,6 +75,19 @@ enum Task {
     Restore(Box<recovery::RestoreArguments>),
     /// Forms a cluster from the pods of a Helm release, and keeps its keys and tokens in Secrets
     Setup(Box<setup::SetupArguments>),
+    /// Serves the Gateways and routes of a Kubernetes cluster through its edges
+    GatewayController {
+        #[command(flatten)]
+        arguments: Box<tidegate_gateway_controller::Arguments>,
+        /// Format of log lines on standard error: `text` or `json`
+        #[arg(
+            long,
+            env = "TIDEGATE_LOG_FORMAT",
+            value_name = "FORMAT",
+            default_value = "text"
+        )]
+        log_format: LogFormat,
+    },
 }
 
 fn main() -> ExitCode {
@@ -119,14 +135,35 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
     tidegate_telemetry::reload::on_hangup(move || running.reload(&flags, file.as_deref()))
         .context("cannot listen for signals")?;
     tidegate_telemetry::open_files::raise_limit(FILES_MIN);
-    // The allocator asks for huge pages, and each thread leaves several of them mostly unused.
+    disable_huge_pages();
+    runtime(Builder::new_multi_thread())?.block_on(startup::run(config))
+}
+
+/// The allocator asks for huge pages, and each thread leaves several of them mostly unused.
+fn disable_huge_pages() {
     if let Err(error) = nix::sys::prctl::set_thp_disable(true) {
         tracing::debug!(%error, "cannot disable transparent huge pages");
     }
-    runtime()?.block_on(startup::run(config))
 }
 
 fn run_task(task: Task) -> anyhow::Result<()> {
+    match task {
+        Task::Recover(arguments) => run_job(recovery::recover(*arguments)),
+        Task::Setup(arguments) => run_job(setup::run(*arguments)),
+        Task::Restore(arguments) => run_job(recovery::restore(*arguments)),
+        Task::GatewayController {
+            arguments,
+            log_format,
+        } => {
+            disable_huge_pages();
+            tidegate_telemetry::init(log_format, CONTROLLER_LOG_FILTER)?;
+            let runtime = runtime(Builder::new_current_thread())?;
+            Ok(runtime.block_on(tidegate_gateway_controller::run(*arguments))?)
+        }
+    }
+}
+
+fn run_job(job: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
     tidegate_telemetry::init_with_aliases(
         LogFormat::default(),
         "warn,tidegate_control::setup=info",
@@ -136,18 +173,13 @@ fn run_task(task: Task) -> anyhow::Result<()> {
                 .map(|(old, new)| (*old, new.as_str())),
         ),
     )?;
-    let runtime = runtime()?;
-    match task {
-        Task::Recover(arguments) => runtime.block_on(recovery::recover(*arguments)),
-        Task::Setup(arguments) => runtime.block_on(setup::run(*arguments)),
-        Task::Restore(arguments) => runtime.block_on(recovery::restore(*arguments)),
-    }
+    runtime(Builder::new_multi_thread())?.block_on(job)
 }
 
-fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
+fn runtime(mut builder: Builder) -> anyhow::Result<Runtime> {
     // An error only means that a provider is already installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    tokio::runtime::Builder::new_multi_thread()
+    builder
         .enable_all()
         .build()
         .context("cannot start the runtime")

@@ -1,0 +1,207 @@
+//! The event loop. It has no debounce: the events that arrive during one write form the next batch.
+
+use std::{mem, sync::Arc, time::Duration};
+
+use kube::{Client, ResourceExt as _};
+use tidegate_model::gateway::Reason;
+use tokio::{
+    sync::{Semaphore, mpsc},
+    task::JoinSet,
+    time::{Instant, sleep_until},
+};
+
+use super::{
+    desired::Desired,
+    session::Session,
+    statuses::{Sources, Statuses},
+};
+use crate::{
+    arguments::Arguments,
+    control_plane::Connector,
+    error::ControllerError,
+    kubernetes::{self, CallError, Event, Object},
+    objects::{Key, ObjectKind},
+    sync::problem,
+};
+
+const EVENTS_MAX: usize = 256;
+const CONCURRENT_PATCHES: usize = 8;
+const SERVICE_RETRY_DELAY: Duration = Duration::from_secs(10);
+
+struct Patched {
+    key: Key,
+    result: Result<(), CallError>,
+}
+
+/// The active replica. Dropping it ends all of its calls.
+pub(crate) struct Controller {
+    client: Client,
+    desired: Desired,
+    session: Session,
+    statuses: Statuses,
+    patches: JoinSet<Patched>,
+    patch_permits: Arc<Semaphore>,
+    service_retry: Option<Instant>,
+}
+
+impl Controller {
+    pub(crate) fn new(client: Client, arguments: &Arguments) -> Self {
+        Self {
+            client,
+            desired: Desired::new(arguments.settings()),
+            session: Session::new(Connector::new(arguments)),
+            statuses: Statuses::default(),
+            patches: JoinSet::new(),
+            patch_permits: Arc::new(Semaphore::new(CONCURRENT_PATCHES)),
+            service_retry: None,
+        }
+    }
+
+    /// Runs until one of its tasks panics.
+    pub(crate) async fn run(mut self) -> Result<(), ControllerError> {
+        let (sender, mut receiver) = mpsc::channel::<Event>(EVENTS_MAX);
+        let mut watches = JoinSet::new();
+        for kind in ObjectKind::ALL {
+            watches.spawn(kubernetes::watch(self.client.clone(), kind, sender.clone()));
+        }
+        let mut deadline = None;
+        loop {
+            tokio::select! {
+                Some(event) = receiver.recv() => self.desired.cache.apply(event),
+                Some(poll) = self.session.polls.join_next() => self.session.polled(poll?),
+                Some(patched) = self.patches.join_next() => self.patched(patched?),
+                Some(ended) = watches.join_next() => ended?,
+                () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {}
+            }
+            for event in (0..EVENTS_MAX).map_while(|_| receiver.try_recv().ok()) {
+                self.desired.cache.apply(event);
+            }
+            if let Some(poll) = self.session.polls.try_join_next() {
+                self.session.polled(poll?);
+            }
+            while let Some(patched) = self.patches.try_join_next() {
+                self.patched(patched?);
+            }
+            if self.desired.cache.is_complete() {
+                deadline = Box::pin(self.reconcile()).await;
+            }
+        }
+    }
+
+    /// Does all that is due, and returns when more will be.
+    async fn reconcile(&mut self) -> Option<Instant> {
+        if self.session.list().await {
+            self.desired.invalidate();
+        }
+        if self
+            .service_retry
+            .take_if(|due| *due <= Instant::now())
+            .is_some()
+        {
+            self.desired.retry_services();
+        }
+        if self
+            .desired
+            .translate_gateways(self.session.differ.reserved_ports())
+        {
+            // Before the first list, it is unknown which ports are free.
+            if self.session.has_listed {
+                self.write_services().await;
+                self.desired
+                    .translate_gateways(self.session.differ.reserved_ports());
+            }
+            self.desired.put_gateways(&mut self.session.differ);
+            self.statuses.touch_others(Instant::now());
+        }
+        let routes = self.desired.put_routes(&mut self.session.differ);
+        self.session.write().await;
+        let now = Instant::now();
+        if !routes.is_empty() {
+            self.statuses.touch_others(now);
+        }
+        for key in routes
+            .into_iter()
+            .chain(mem::take(&mut self.desired.cache.touched))
+        {
+            self.statuses.touch(key, now);
+        }
+        self.write_statuses(now);
+        [
+            self.session.deadline(now),
+            self.statuses.deadline(now),
+            self.service_retry,
+        ]
+        .into_iter()
+        .flatten()
+        .min()
+    }
+
+    /// Writes the Gateways' Services, except those that have just failed.
+    async fn write_services(&mut self) {
+        let Desired {
+            cache,
+            settings,
+            gateways,
+            failed_services,
+            ..
+        } = &mut self.desired;
+        let applied = gateways
+            .services
+            .iter()
+            .map(|service| (service.name_any(), Some(service)));
+        let deleted = gateways
+            .obsolete_services
+            .iter()
+            .map(|name| (name.clone(), None));
+        for (name, service) in deleted.chain(applied) {
+            if failed_services.contains_key(&name) {
+                continue;
+            }
+            let (client, namespace) = (self.client.clone(), &settings.namespace);
+            let result = match service {
+                Some(service) => kubernetes::apply_service(client, namespace, service)
+                    .await
+                    .map(|stored| cache.written(Object::new(ObjectKind::Service, stored))),
+                None => kubernetes::delete_service(client, namespace, &name).await,
+            };
+            if let Err(error) = result {
+                tracing::warn!(%name, %error, "cannot write the service of a gateway");
+                let message = format!("cannot write the Service {namespace}/{name}: {error}");
+                failed_services.insert(name, problem(Reason::Rejected, &message));
+                self.service_retry = Some(Instant::now() + SERVICE_RETRY_DELAY);
+            }
+        }
+    }
+
+    /// Starts the patches that are due, without waiting for them.
+    fn write_statuses(&mut self, now: Instant) {
+        let touched = self.session.differ.take_touched();
+        self.statuses.touch_resources(&touched, &self.desired, now);
+        let sources = Sources {
+            desired: &self.desired,
+            differ: &self.session.differ,
+            outage: self.session.outage.as_ref(),
+        };
+        for patch in self.statuses.patches(&sources, now) {
+            let (client, permits) = (self.client.clone(), Arc::clone(&self.patch_permits));
+            self.patches.spawn(async move {
+                let _permit = permits.acquire().await;
+                let result = kubernetes::patch_status(client, &patch).await;
+                Patched {
+                    key: patch.key,
+                    result,
+                }
+            });
+        }
+    }
+
+    fn patched(&mut self, Patched { key, result }: Patched) {
+        match result {
+            Ok(()) => self.statuses.patched(&key),
+            Err(error) => {
+                tracing::warn!(kind = key.kind.kind(), namespace = %key.namespace, name = %key.name, %error, "cannot write a status");
+                self.statuses.failed(key, Instant::now());
+            }
+        }
+    }
+}

@@ -1,0 +1,11 @@
+//! The work of the active replica: from events to manifests, and from their outcome to statuses.
+
+mod cache;
+mod controller;
+mod desired;
+mod session;
+mod statuses;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use self::controller::Controller;

@@ -1,0 +1,130 @@
+//! Encoded manifests, and what is remembered of stored ones.
+
+use bytes::Bytes;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tidegate_model::{
+    document::{PlainKind, managed_by},
+    edition::Edition,
+    gateway::{GATEWAY, Gateway, Port, ROUTE, Rank, Route},
+};
+
+/// The kinds that the controller writes, in the order of writing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Kind {
+    Gateway,
+    Route,
+}
+
+impl Kind {
+    pub(crate) const ALL: [Self; 2] = [Self::Gateway, Self::Route];
+
+    pub(crate) fn plain(self) -> &'static PlainKind {
+        match self {
+            Self::Gateway => &GATEWAY,
+            Self::Route => &ROUTE,
+        }
+    }
+
+    pub(crate) fn id(self, name: &str) -> Id {
+        Id {
+            kind: self,
+            name: name.to_owned(),
+        }
+    }
+}
+
+/// Names a resource of the control plane.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Id {
+    pub(crate) kind: Kind,
+    pub(crate) name: String,
+}
+
+/// A manifest to apply. It has no `Debug`, because it can contain private keys.
+#[derive(Clone)]
+pub(crate) struct Manifest {
+    pub(crate) id: Id,
+    pub(crate) json: Bytes,
+    pub(super) digest: blake3::Hash,
+    pub(super) rank: Rank,
+    pub(super) bound_ports: Vec<u16>,
+    pub(super) has_api: bool,
+}
+
+impl Manifest {
+    pub(crate) fn gateway(name: &str, gateway: &Gateway) -> Self {
+        Self {
+            bound_ports: gateway.ports.iter().map(Port::bound).collect(),
+            ..Self::new(Kind::Gateway.id(name), gateway)
+        }
+    }
+
+    pub(crate) fn route(name: &str, route: &Route) -> Self {
+        Self {
+            rank: route.rank.clone(),
+            has_api: route.apis().next().is_some(),
+            ..Self::new(Kind::Route.id(name), route)
+        }
+    }
+
+    fn new(id: Id, spec: &impl Serialize) -> Self {
+        let manifest = json!({
+            "apiVersion": Edition::V1.api_version(),
+            "kind": id.kind.plain().manifest_kind(),
+            "metadata": {"name": id.name},
+            "spec": spec,
+        });
+        let json = Bytes::from(manifest.to_string());
+        Self {
+            id,
+            digest: blake3::hash(&json),
+            json,
+            rank: Rank::default(),
+            bound_ports: Vec::new(),
+            has_api: false,
+        }
+    }
+}
+
+/// A resource that the control plane has.
+pub(crate) struct Stored {
+    /// `None` if this release cannot read it.
+    pub(super) digest: Option<blake3::Hash>,
+    pub(super) etag: String,
+    pub(super) is_own: bool,
+    pub(super) bound_ports: Vec<u16>,
+    /// The number of the write that stored it, or of the list that found it.
+    pub(super) write: u64,
+}
+
+impl Stored {
+    /// Describes a listed resource for the controller whose `managedBy` is `manager`.
+    pub(crate) fn listed(id: &Id, document: &Value, etag: String, manager: &str) -> Self {
+        let manifest = match id.kind {
+            Kind::Gateway => Gateway::read(document).map(|it| Manifest::gateway(&id.name, &it)),
+            Kind::Route => Route::read(document).map(|it| Manifest::route(&id.name, &it)),
+        };
+        let (digest, ports) = manifest.ok().map(|it| (it.digest, it.bound_ports)).unzip();
+        Self {
+            digest,
+            etag,
+            is_own: managed_by(document) == Some(manager),
+            bound_ports: ports.unwrap_or_default(),
+            write: 0,
+        }
+    }
+}
+
+/// Makes the rules without an API respond 500, since a rejected update may have been meant to protect them. Returns
+/// whether that changed the route.
+pub(crate) fn fail_closed(route: &mut Route) -> bool {
+    let mut is_changed = false;
+    for rule in &mut route.rules {
+        if rule.api.is_none() && rule.invalid.is_none() {
+            rule.invalid = Some("an update of the route that names an API was rejected".to_owned());
+            is_changed = true;
+        }
+    }
+    is_changed
+}
