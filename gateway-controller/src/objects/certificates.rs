@@ -3,7 +3,7 @@
 use k8s_openapi::ByteString;
 use serde::Deserialize;
 use serde_json::Value;
-use tidegate_certificate::{Chain, KeyPair, KeyPairError, certificates, pem};
+use tidegate_certificate::{Chain, KeyPair, KeyPairError, parse_bundle, pem};
 use tidegate_model::gateway::TlsCertificate;
 
 /// The key pair of a Secret, or why it is unusable.
@@ -46,14 +46,7 @@ pub(super) fn read_secret(object: Value) -> Secret {
 /// Returns only the certificates of a ConfigMap's `ca.crt`, if there are any and all are valid.
 pub(super) fn read_ca_bundle(object: Value) -> Option<String> {
     let config_map: WithData<ConfigMapData> = serde_json::from_value(object).ok()?;
-    let text = config_map.data?.bundle?;
-    let text: String = text
-        .split(['\n', '\u{feff}'])
-        .flat_map(|line| [line.trim(), "\n"])
-        .collect();
-    let found = certificates(&text);
-    let is_valid = !found.is_empty()
-        && found.len() == text.matches("-----BEGIN CERTIFICATE-----").count()
-        && found.chunks(1).all(|one| Chain::parse(one).is_some());
+    let found = parse_bundle(&config_map.data?.bundle?).ok()?;
+    let is_valid = !found.is_empty() && found.chunks(1).all(|one| Chain::parse(one).is_some());
     is_valid.then(|| found.iter().map(|der| pem("CERTIFICATE", der)).collect())
 }

@@ -112,6 +112,10 @@ impl Cluster {
         }
     }
 
+    pub(crate) fn has_route(&self, key: &Key) -> bool {
+        self.routes.contains_key(key)
+    }
+
     /// Returns whether `from` may refer to `to`: in its own namespace, or with a ReferenceGrant.
     pub(crate) fn permits(&self, from: &Key, to: &Key) -> bool {
         from.namespace == to.namespace

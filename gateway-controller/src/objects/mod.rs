@@ -1,6 +1,6 @@
 //! The Kubernetes objects that the controller watches, reduced to the fields that it reads.
 //!
-//! Enumerations of the standard are kept as text, because newer CRDs may add values, which the
+//! Enumerations of the standard admit unknown values, because newer CRDs may add some, which the
 //! translation reports in the object's status.
 
 pub(crate) mod certificates;

@@ -5,6 +5,8 @@ use tidegate_model::gateway::HeaderChanges;
 
 use super::{object::Object, reference::Reference, status::RouteStatus};
 
+const RETRY_ATTEMPTS_MAX: u32 = 10;
+
 pub(crate) type Route = Object<RouteSpec, RouteStatus>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -161,4 +163,15 @@ pub(crate) struct RetrySpec {
     pub codes: Vec<u16>,
     pub attempts: Option<i64>,
     pub backoff: Option<String>,
+}
+
+impl RetrySpec {
+    /// Returns `attempts` within the range that edges support. The CRD has no upper limit.
+    pub(crate) fn effective_attempts(&self) -> Option<u32> {
+        u32::try_from(self.attempts?.clamp(0, RETRY_ATTEMPTS_MAX.into())).ok()
+    }
+
+    pub(crate) fn is_clamped(&self) -> bool {
+        self.effective_attempts().map(i64::from) != self.attempts
+    }
 }

@@ -105,7 +105,7 @@ impl Builder<'_> {
         let settings = self.settings;
         let rejected = class_rejection(class).or_else(|| rejection(spec));
         let mut ports = self.add_listeners(key, spec, rejected);
-        let bound = ports.iter().map(|it| (it.port, it.bound())).collect();
+        let bound: BTreeMap<_, _> = ports.iter().map(|it| (it.port, it.bound())).collect();
         let desired = DesiredService {
             settings,
             class_uid: &class.metadata.uid,

@@ -91,11 +91,8 @@ fn backend(resolver: &mut Resolver<'_>, spec: &BackendRef) -> Result<RouteBacken
 }
 
 fn retry(spec: &RetrySpec) -> Result<Retry, Cause> {
-    let attempts = spec.attempts.map(|count| {
-        u32::try_from(count).map_err(|_range| unsupported(&format!("retry.attempts {count}")))
-    });
     Ok(Retry {
-        attempts: attempts.transpose()?,
+        attempts: spec.effective_attempts(),
         statuses: spec.codes.clone(),
         backoff_ms: milliseconds(spec.backoff.as_deref())?,
     })

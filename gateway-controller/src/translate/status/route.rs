@@ -36,7 +36,12 @@ pub fn route_status(
         return None;
     }
     let spec = &route.spec;
+    let mut retries = spec.rules.iter().filter_map(|it| it.retry.as_ref());
     let ignored = ignored_fields(&[
+        (
+            "retry.attempts beyond the limit",
+            retries.any(|it| it.is_clamped()),
+        ),
         (
             "sessionPersistence",
             spec.rules.iter().any(|it| it.session_persistence.is_some()),
