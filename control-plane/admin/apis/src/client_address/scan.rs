@@ -8,7 +8,8 @@ use tidegate_policies::{CallerUse, Placement};
 /// False for TCP and Kafka APIs, which never read `X-Forwarded-For`.
 pub(super) fn is_http(definition: &Value) -> bool {
     let listeners = definition.get("listeners").and_then(Value::as_array);
-    listeners.is_none_or(|listeners| listeners.iter().any(|one| has_type(one, "http")))
+    let speaks_http = |one: &Value| has_type(one, "http") || has_type(one, "route");
+    listeners.is_none_or(|listeners| listeners.iter().any(speaks_http))
 }
 
 /// Names the first use of the client address in an API, a shared policy group or the organisation.
@@ -147,5 +148,6 @@ mod tests {
         let api = |kind: &str| json!({"listeners": [{"type": kind}]});
         let definitions = [api("http"), api("kafka"), json!({"steps": []})];
         assert_eq!(definitions.map(|one| is_http(&one)), [true, false, true]);
+        assert!(is_http(&api("route")));
     }
 }

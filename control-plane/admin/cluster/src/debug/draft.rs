@@ -53,7 +53,12 @@ impl DebugDraft {
         let api = Api::from_canonical(&deployed_part(&document)).map_err(undeployable)?;
         let is_http = |listener: &Listener| matches!(listener, Listener::Http(_));
         if !api.kind.is_proxy() || !api.listeners.iter().any(is_http) {
-            let message = "only HTTP proxy APIs can be debugged";
+            let message = match api.route_listener() {
+                Some(_) => {
+                    "an API with only a route listener cannot be debugged: add an HTTP listener and an endpoint to its draft"
+                }
+                None => "only HTTP proxy APIs can be debugged",
+            };
             return Err(AdminError::precondition(ErrorCode::NotDebuggable, message));
         }
         let owner = isolation::owner_group(state, environment, &record.id)?;
