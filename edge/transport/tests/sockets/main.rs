@@ -6,6 +6,7 @@
     reason = "a test fails by panicking"
 )]
 
+mod dynamic_ports;
 mod rig;
 mod server;
 mod upstream;

@@ -8,7 +8,7 @@ mod tls;
 mod upstreams;
 
 pub(crate) use self::{
-    handler::Behaviour,
+    handler::{Behaviour, TestHandler},
     http2::{http2_request, http2_unread, http2_upstream},
     raw::{read_all, read_head, read_response},
     server::Rig,
