@@ -4,7 +4,6 @@ use std::{
     env,
     fs::{self, File},
     path::Path,
-    process::ExitStatus,
 };
 
 use anyhow::ensure;
@@ -20,6 +19,8 @@ const FLAGS_VARIABLE: &str = "CONFORMANCE_FLAGS";
 /// Gets `suite.log`, `report.yaml`, the final `objects.yaml`, and the logs of containers in `pods`.
 const OUTPUT: &str = "target/conformance";
 const PUBLISHED_REPORT: &str = "docs/reference/gateway-api-report.yaml";
+/// The suite skips it, because Tidegate has only a part of its feature. It runs alone, so that the report claims no more.
+const UNDECLARED_TEST: &str = "GatewayInvalidParametersRef";
 
 #[test]
 #[ignore = "runs the conformance suite in a Kubernetes cluster"]
@@ -37,29 +38,25 @@ fn the_official_suite_passes() -> anyhow::Result<()> {
         // The suite starts by reading the supported features from the status of the class.
         operator.sh("kubectl wait gatewayclass/tidegate --for condition=Accepted --timeout 2m")?;
 
-        let status = run_suite(operator.cluster, &tools, &flags, &output)?;
-        let report = output.join("report.yaml");
-        if flags.trim().is_empty() && report.exists() {
-            fs::write(
-                Path::new(REPOSITORY).join(PUBLISHED_REPORT),
-                fs::read(report)?,
-            )?;
-        }
+        let result = run_suite(operator.cluster, &tools, &flags, &output);
         let objects = operator.sh("kubectl get gateway-api,services,endpointslices -A -o yaml")?;
         fs::write(output.join("objects.yaml"), objects)?;
-        let log = fs::read(output.join("suite.log"))?;
-        let log = String::from_utf8_lossy(&log);
-        let failed: Vec<_> = log.lines().filter(|it| it.contains("--- FAIL")).collect();
-        ensure!(
-            status.success(),
-            "{}\nthe suite failed ({status}); see {OUTPUT}/suite.log",
-            failed.join("\n")
+        let report = output.join("report.yaml");
+        if !flags.trim().is_empty() || !report.exists() {
+            return result;
+        }
+        fs::write(
+            Path::new(REPOSITORY).join(PUBLISHED_REPORT),
+            fs::read(report)?,
+        )?;
+        let flags = format!("--run-test={UNDECLARED_TEST}");
+        let undeclared = run_suite(
+            operator.cluster,
+            &tools,
+            &flags,
+            &output.join(UNDECLARED_TEST),
         );
-        ensure!(
-            log.contains("--- PASS: TestConformance/"),
-            "{FLAGS_VARIABLE} selects no test"
-        );
-        Ok(())
+        result.and(undeclared)
     })
 }
 
@@ -68,8 +65,10 @@ fn run_suite(
     tools: &GatewayApi,
     flags: &str,
     output: &Path,
-) -> anyhow::Result<ExitStatus> {
-    let log = File::create(output.join("suite.log"))?;
+) -> anyhow::Result<()> {
+    fs::create_dir_all(output)?;
+    let file = output.join("suite.log");
+    let log = File::create(&file)?;
     let mut suite = cluster.command(tools.suite());
     suite
         .args(["--test.v", "--test.timeout=2h", "--gateway-class=tidegate"])
@@ -84,5 +83,19 @@ fn run_suite(
         .args(flags.split_whitespace())
         .stdout(log.try_clone()?)
         .stderr(log);
-    Ok(suite.status()?)
+    let status = suite.status()?;
+    let log = fs::read(&file)?;
+    let log = String::from_utf8_lossy(&log);
+    let failed: Vec<_> = log.lines().filter(|it| it.contains("--- FAIL")).collect();
+    ensure!(
+        status.success(),
+        "{}\nthe suite failed ({status}); see {}",
+        failed.join("\n"),
+        file.display()
+    );
+    ensure!(
+        log.contains("--- PASS: TestConformance/"),
+        "the flags {flags:?} select no test"
+    );
+    Ok(())
 }
