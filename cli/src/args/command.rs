@@ -227,9 +227,9 @@ pub(crate) enum Command {
         /// API name or ID
         api: String,
     },
-    /// Show whether APIs work, and where and why they do not
+    /// Show whether APIs and routes work, and why they do not
     Status {
-        /// ID or name; shows all if omitted
+        /// ID or name of an API; shows everything if omitted
         api: Option<String>,
     },
     /// Show requests, errors and latency, with top lists

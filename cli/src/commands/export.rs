@@ -18,7 +18,7 @@ use super::{
     apis, export_access,
     export_edition::Conversion,
     kinds::{KINDS, Kind},
-    media,
+    media, routes,
 };
 use crate::{
     args::{ExportArgs, FormatArgument, Global, ResourceRef, Version},
@@ -116,6 +116,7 @@ async fn read_all(global: &Global) -> Result<(Files, Vec<String>), Failure> {
                 left_out.push(format!("{subfolder} left out: {failure}"));
                 continue;
             }
+            Err(failure) if routes::is_unknown_kind(kind, &failure) => continue,
             exported => exported?,
         };
         for (name, text) in exported {
@@ -211,7 +212,7 @@ async fn manifests(global: &Global, kind: &Kind) -> Result<Vec<(String, String)>
         return kind.client.manifests(global).await;
     };
     let mut manifests = Vec::new();
-    for row in kind.client.list(global).await? {
+    for row in routes::exportable(kind, kind.client.list(global).await?) {
         let text = |field: &str| row[field].as_str().unwrap_or_default().to_owned();
         let resource = get_plain(global, kind, text("id")).await?;
         manifests.push((text("name"), manifest(plain, &resource.document, None)?));

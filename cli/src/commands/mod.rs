@@ -57,6 +57,8 @@ mod resources;
 mod reviews;
 mod roles;
 mod rollouts;
+mod routes;
+mod routing_status;
 mod schema;
 mod score;
 mod setup_job;

@@ -11,6 +11,7 @@ use tidegate_proto::admin::v1::{
 use super::{
     apis,
     pages::{PAGE_SIZE, all_pages},
+    routing_status,
 };
 use crate::{
     args::{Format, Global},
@@ -40,8 +41,7 @@ const CLUSTER_COLUMNS: &[Column] = &[
     column("CLUSTER ID", "clusterId"),
 ];
 
-/// Prints the health of one API or of all, worst first. A table has one row for each reason. A second one has the
-/// clusters of Kafka APIs.
+/// Prints the health of one API or of all, worst first. Gateways and routes follow all APIs.
 pub(super) async fn run(global: &Global, api: Option<String>) -> Result<(), Failure> {
     let ids = match api {
         Some(api) => vec![apis::find(global, &api).await?.id],
@@ -49,17 +49,38 @@ pub(super) async fn run(global: &Global, api: Option<String>) -> Result<(), Fail
     };
     let mut apis = list(global, &ids).await?;
     apis.sort_by_cached_key(|api| (rank(api.health()), api.name.to_lowercase()));
-    let rows = match global.output {
-        Format::Table | Format::Wide => apis.iter().flat_map(rows).collect(),
-        Format::Json | Format::Yaml => apis.iter().map(render).collect(),
+    let routing = if ids.is_empty() {
+        routing_status::read(global).await?
+    } else {
+        None
     };
-    output::list(global.output, COLUMNS, rows)?;
+    if matches!(global.output, Format::Json | Format::Yaml) {
+        let routes = routing.iter().flat_map(routing_status::render);
+        return output::list(
+            global.output,
+            COLUMNS,
+            apis.iter().map(render).chain(routes).collect(),
+        );
+    }
+    let Some(routing) = routing else {
+        return print_tables(global, &apis);
+    };
+    if !apis.is_empty() {
+        print_tables(global, &apis)?;
+        output::line("")?;
+    }
+    routing_status::print(global.output, &routing)
+}
+
+/// Prints one row for each reason, and then the clusters of Kafka APIs.
+fn print_tables(global: &Global, apis: &[ApiHealth]) -> Result<(), Failure> {
+    output::list(global.output, COLUMNS, apis.iter().flat_map(rows).collect())?;
     let clusters = Vec::from_iter(apis.iter().flat_map(|api| {
         api.clusters
             .iter()
             .map(move |it| output::merge(cluster(it), json!({"name": api.name})))
     }));
-    if clusters.is_empty() || matches!(global.output, Format::Json | Format::Yaml) {
+    if clusters.is_empty() {
         return Ok(());
     }
     output::line("")?;

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The kinds whose deletion changes what edges serve.
-const SERVED_KINDS: [Kind; 7] = [
+const SERVED_KINDS: [Kind; 9] = [
     Kind::Api,
     Kind::Application,
     Kind::Subscription,
@@ -26,6 +26,8 @@ const SERVED_KINDS: [Kind; 7] = [
     Kind::Dictionary,
     Kind::Organization,
     Kind::Certificate,
+    Kind::Gateway,
+    Kind::Route,
 ];
 
 /// The edges that a command reports if they lack its change.

@@ -9,7 +9,7 @@ use std::{
 };
 
 use serde_json::Value;
-use tidegate_model::gateway::Route;
+use tidegate_model::gateway::{CONTROLLER_MANAGER_PREFIX, Route};
 use tidegate_proto::admin::v1::{
     ApplyRequest, DeleteResourceRequest, GetResourceRequest, GetRoutingStatusRequest,
     GetRoutingStatusResponse, ListResourcesRequest, Resource, SourceDocument,
@@ -35,7 +35,7 @@ pub(super) struct Scope {
 
 impl Scope {
     fn manager(&self) -> String {
-        format!("gateway-api/{}", self.tag)
+        format!("{CONTROLLER_MANAGER_PREFIX}{}", self.tag)
     }
 
     /// Reads the token each time, since Kubernetes replaces the file when the token is renewed.

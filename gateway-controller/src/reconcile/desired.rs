@@ -148,7 +148,7 @@ impl Desired {
                 Some(route) => differ.put(Manifest::route(&summary.name, &route)),
                 None => differ.remove(Kind::Route.id(&summary.name)),
             }
-            if self.cache.cluster.routes.contains_key(key) {
+            if self.cache.cluster.has_route(key) {
                 self.routes.insert(key.clone(), summary);
             } else {
                 self.routes.remove(key);

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tidegate_model::{
+    Edition,
     document::{PlainKind, managed_by},
-    edition::Edition,
     gateway::{GATEWAY, Gateway, Port, ROUTE, Rank, Route},
 };
 

@@ -5,8 +5,8 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use super::Kind;
 use crate::commands::{
     alerts, apis, applications, assets, categories, certificates, dashboards, documentation, edges,
-    environments, notifiers, plans, portal, roles, score, subscriptions, tokens, user_groups,
-    users,
+    environments, notifiers, plans, portal, roles, routes, score, subscriptions, tokens,
+    user_groups, users,
 };
 
 /// Every kind, in the order of `--help`.
@@ -21,6 +21,8 @@ pub(crate) const KINDS: &[&Kind] = &[
     &assets::DICTIONARY,
     &assets::ORGANIZATION,
     &certificates::KIND,
+    &routes::GATEWAY_KIND,
+    &routes::ROUTE_KIND,
     &notifiers::KIND,
     &alerts::KIND,
     &dashboards::KIND,

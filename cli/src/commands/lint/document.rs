@@ -6,9 +6,10 @@ use tidegate_check::Checked;
 use tidegate_model::{
     Api, ApplicationDocument, Asset, Notice, Violation,
     certificate::{CERTIFICATE, Certificate, Source},
-    declared_kinds::plain_kind,
+    declared_kinds::manifest_violations,
     deployed_part::{deployed_part, map_to_draft},
     document::{ApiDocument, AssetDocument, Manifest, SourceDocument, unsupported},
+    gateway::{GATEWAY, Gateway},
     limits,
 };
 
@@ -27,7 +28,9 @@ pub(super) fn check(document: &SourceDocument) -> Findings {
         SourceDocument::Asset(asset) => check_asset(asset),
         SourceDocument::Manifest(manifest) => Findings {
             violations: check_manifest(manifest),
-            undeployable: Vec::from_iter(unusable_certificate(manifest)),
+            undeployable: Vec::from_iter(
+                unusable_certificate(manifest).or_else(|| unusable_gateway(manifest)),
+            ),
             ..Findings::default()
         },
         SourceDocument::Application(application) => Findings {
@@ -81,10 +84,37 @@ fn undeployable(draft: &Value) -> Vec<Violation> {
 }
 
 fn check_manifest(manifest: &Manifest) -> Vec<Violation> {
-    match plain_kind(&manifest.kind) {
-        Some(kind) => kind.read(manifest).err().unwrap_or_default(),
-        None => vec![manifest.unsupported()],
+    manifest_violations(manifest).unwrap_or_else(|| vec![manifest.unsupported()])
+}
+
+/// Returns the first certificate of a Gateway that cannot be used with its unsealed key.
+fn unusable_gateway(manifest: &Manifest) -> Option<Violation> {
+    if manifest.kind != GATEWAY.manifest_kind() {
+        return None;
     }
+    let gateway = Gateway::read(&manifest.spec().ok()?).ok()?;
+    let mut pairs = Vec::from_iter(
+        gateway
+            .backend_certificate
+            .iter()
+            .map(|pair| ("backendCertificate".to_owned(), pair)),
+    );
+    for (index, port) in gateway.ports.iter().enumerate() {
+        for (position, listener) in port.listeners.iter().enumerate() {
+            let path = format!("ports[{index}].listeners[{position}].certificates");
+            let certificates = listener.certificates.iter().enumerate();
+            pairs.extend(certificates.map(|(number, pair)| (format!("{path}[{number}]"), pair)));
+        }
+    }
+    pairs.retain(|(_, pair)| !tidegate_sealing::is_sealed(&pair.key));
+    pairs.iter().find_map(|(path, pair)| {
+        let error = KeyPair::parse(&pair.certificate, &pair.key).err()?;
+        Some(Violation::new(
+            format!("{path}.{}", error.field()),
+            "",
+            error.to_string(),
+        ))
+    })
 }
 
 /// A sealed key can only be checked by its cluster.
@@ -179,6 +209,18 @@ mod tests {
         let found = check_api(api);
         assert_eq!(found.violations, []);
         found.undeployable.into_iter().map(|one| one.path).collect()
+    }
+
+    #[test]
+    fn an_unusable_certificate_of_a_gateway_is_named() {
+        let listener = json!({"name": "web", "certificates": [{"certificate": "a", "key": "b"}]});
+        let manifest = json!({
+            "apiVersion": "tidegate/v1", "kind": "Gateway", "metadata": {"name": "eu.main"},
+            "spec": {"tag": "eu", "ports": [{"port": 443, "protocol": "https", "listeners": [listener]}]},
+        });
+        let parsed = parse_source("a.json", manifest.to_string().as_bytes()).unwrap();
+        let path = check(&parsed[0]).undeployable.remove(0).path;
+        assert!(path.starts_with("ports[0].listeners[0].certificates[0]."));
     }
 
     #[test]

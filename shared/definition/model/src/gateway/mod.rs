@@ -31,3 +31,6 @@ pub use ports::{ClientValidation, Gateway, GatewayListener, Port, PortProtocol, 
 pub use route::{Parent, Rank, Retry, Route, RouteBackend, Rule, Timeouts};
 pub use status::{Problem, Reason, RoutingState, RoutingStatus};
 pub use validate::{NAME_BYTES_MAX, check_resource_name};
+
+/// With a tag, the `managedBy` of what the Kubernetes controller writes.
+pub const CONTROLLER_MANAGER_PREFIX: &str = "gateway-api/";
