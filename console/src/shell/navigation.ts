@@ -86,6 +86,8 @@ const SECTIONS = [
     IconServer2,
     { label: "Edges", path: "edges", key: "e", needs: ["environment", "INSTANCE"] },
     { label: "Cluster", path: "cluster", key: "c", needs: ["organization", "INSTALLATION"] },
+    { label: "Gateways", path: "gateways", needs: ["environment", "GATEWAY"] },
+    { label: "Routes", path: "routes", needs: ["environment", "GATEWAY"] },
   ),
   section(
     "Access",

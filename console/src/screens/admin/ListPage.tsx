@@ -22,9 +22,9 @@ interface Props<T> {
   searched(row: T): string[];
   columns: Column<T>[];
   /** Why the caller cannot create one. */
-  denied: string | undefined;
-  /** Returns the dialog that creates one. */
-  dialog(onClose: () => void): ReactNode;
+  denied?: string;
+  /** Returns the dialog that creates one, if the console can. */
+  dialog?(onClose: () => void): ReactNode;
 }
 
 /** A list with a search among the rows that are loaded, and a dialog that adds one. */
@@ -47,9 +47,11 @@ export function ListPage<T>({
       title={title}
       description={description}
       actions={
-        <ActionButton denied={denied} onClick={open}>
-          New {noun}
-        </ActionButton>
+        dialog && (
+          <ActionButton denied={denied} onClick={open}>
+            New {noun}
+          </ActionButton>
+        )
       }
     >
       <Paper withBorder p="md">
@@ -73,9 +75,11 @@ export function ListPage<T>({
                     <Empty title={`No ${plural} match`} description={hint} />
                   ) : (
                     <Empty title={`No ${plural} yet`}>
-                      <ActionButton variant="default" denied={denied} onClick={open}>
-                        Create the first {noun}
-                      </ActionButton>
+                      {dialog && (
+                        <ActionButton variant="default" denied={denied} onClick={open}>
+                          Create the first {noun}
+                        </ActionButton>
+                      )}
                     </Empty>
                   )
                 }
@@ -85,7 +89,7 @@ export function ListPage<T>({
           <LoadMore query={query} />
         </Stack>
       </Paper>
-      {isCreating && dialog(close)}
+      {isCreating && dialog?.(close)}
     </Page>
   );
 }

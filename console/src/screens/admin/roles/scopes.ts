@@ -34,6 +34,7 @@ export const SCOPES: Record<string, Scope> = {
       AUDIT: "The audit log",
       DASHBOARD: "Changing custom dashboards; every user may read them",
       DICTIONARY: "Dictionaries",
+      GATEWAY: "Gateways and routes",
       INSTANCE: "Edges and quota counters",
       MESSAGE: "Broadcasts to its members",
       NOTIFICATION: "All notifiers",

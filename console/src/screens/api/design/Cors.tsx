@@ -3,7 +3,7 @@ import { listAt } from "@/editor/json";
 import { Empty } from "@/ui/Empty";
 import { Section } from "@/ui/Page";
 import { useApi } from "../context";
-import { typeOf } from "./listeners";
+import { hasOnlyRoutes, typeOf } from "./listeners";
 import { Optional } from "./Optional";
 import { DesignSection, Settings } from "./Settings";
 import { settingsOf } from "./setting";
@@ -21,12 +21,20 @@ const SETTINGS = [
 ];
 
 export function Component(): ReactNode {
-  const index = listAt(useApi().draft.document, "listeners").findIndex((listener) => typeOf(listener) === "http");
+  const { document } = useApi().draft;
+  const index = listAt(document, "listeners").findIndex((listener) => typeOf(listener) === "http");
   const path = ["listeners", index, "cors"];
   if (index < 0) {
     return (
       <Section title="CORS">
-        <Empty title="This API has no HTTP listener" description="CORS applies only to requests from browsers." />
+        <Empty
+          title="This API has no HTTP listener"
+          description={
+            hasOnlyRoutes(document)
+              ? "Set CORS in the rules of its routes."
+              : "CORS applies only to requests from browsers."
+          }
+        />
       </Section>
     );
   }

@@ -5,12 +5,14 @@ import { v2Defaults } from "@/editor/defaults";
 import { ListField } from "@/editor/fields";
 import { getIn, type Json, listAt, type Path, textAt } from "@/editor/json";
 import { YamlEditor } from "@/editor/lazy";
+import { Empty } from "@/ui/Empty";
+import { Section } from "@/ui/Page";
 import { useApi } from "../context";
 import { ENDPOINTS, HTTP_ENDPOINTS, MESSAGE_ENDPOINTS, withDefaultOf } from "./connectors";
 import { Discovery } from "./Discovery";
 import { followingEdits, newEndpoint, newGroup } from "./groups";
 import { LlmFields } from "./LlmFields";
-import { typeOf } from "./listeners";
+import { hasOnlyRoutes, typeOf } from "./listeners";
 import { Optional } from "./Optional";
 import { DesignSection, FoldedSettings, Settings } from "./Settings";
 import { below, NO_HELP, settingsOf } from "./setting";
@@ -62,6 +64,16 @@ export function Component(): ReactNode {
   const type = typeOf(getIn(draft.document, ["endpointGroups", 0])) || "http-proxy";
   if (type === "native-kafka") return <KafkaEndpoints group={getIn(draft.document, KAFKA_GROUP) ?? {}} />;
   const names = listAt(draft.document, "endpointGroups").map((group) => textAt(group, "name"));
+  if (names.length === 0 && hasOnlyRoutes(draft.document)) {
+    return (
+      <Section title="Endpoints">
+        <Empty
+          title="Routes choose the backends"
+          description="This API has only a route listener, so it needs no endpoints."
+        />
+      </Section>
+    );
+  }
   const shares = names.map((name, index) => ({ name, weight: index === 0 ? 100 : 0 }));
   return (
     <>

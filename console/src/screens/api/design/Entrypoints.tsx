@@ -9,7 +9,9 @@ import { McpEntrypoint } from "./McpEntrypoint";
 import { DesignSection, Disclosure, Settings } from "./Settings";
 import { settingsOf } from "./setting";
 
-const TITLES = new Map(Object.entries({ http: "HTTP", tcp: "TCP", kafka: "Kafka", subscription: "Subscription" }));
+const TITLES = new Map(
+  Object.entries({ http: "HTTP", tcp: "TCP", kafka: "Kafka", subscription: "Subscription", route: "Route" }),
+);
 const [ofListener, ofEntrypoint] = [settingsOf("listener"), settingsOf("entrypoint")];
 const SERVERS = ofListener("servers", "Servers");
 const MAPPINGS = ofListener("pathMappings", "Path mappings");

@@ -1,7 +1,7 @@
 import { Checkbox, Input, SimpleGrid } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useEditor } from "@/editor/context";
-import { ListField } from "@/editor/fields";
+import { ListField, TagsField, TextField } from "@/editor/fields";
 import { listAt, type Path } from "@/editor/json";
 import { ENTRYPOINTS } from "./connectors";
 import { entrypointTypes, withEntrypoint } from "./listeners";
@@ -22,6 +22,28 @@ const KAFKA = [
 /** Edits where clients reach a listener. */
 export function ListenerAddress({ path, type }: { path: Path; type: string }): ReactNode {
   if (type === "tcp" || type === "kafka") return <Settings path={path} settings={type === "tcp" ? TCP : KAFKA} />;
+  if (type === "route") {
+    return (
+      <ListField
+        path={[...path, "allow"]}
+        label="Whose routes may run this API's plans"
+        noun="cluster"
+        create={() => ({})}
+      >
+        {(item) => (
+          <>
+            <TextField
+              path={[...item, "cluster"]}
+              label="Cluster"
+              description="One of the API's sharding tags."
+              required
+            />
+            <TagsField path={[...item, "namespaces"]} label="Namespaces" description="* allows all." required />
+          </>
+        )}
+      </ListField>
+    );
+  }
   return (
     type === "http" && (
       <ListField path={[...path, "paths"]} label="" noun="path" create={() => ({})}>

@@ -12,6 +12,11 @@ export function entrypointTypes(document: Json | undefined): string[] {
   return listAt(document, "listeners").flatMap((listener) => listAt(listener, "entrypoints").map(typeOf));
 }
 
+/** Returns whether only routes reach the API. Their rules then have its paths, backends and CORS. */
+export function hasOnlyRoutes(document: Json | undefined): boolean {
+  return listAt(document, "listeners").map(typeOf).join() === "route";
+}
+
 /** Returns the paths and hosts of the listeners, in the notation of `Api.entrypoints`. */
 export function addressesOf(document: Json): string[] {
   const addresses = listAt(document, "listeners").flatMap((listener) => [
