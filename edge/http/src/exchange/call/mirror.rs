@@ -52,14 +52,9 @@ pub(in crate::exchange) fn send(
         .as_ref()
         .map_or(u64::MAX, |limit| limit.bytes_max);
     let bytes_max = usize::try_from(limit.min(transfer.bytes_max())).unwrap_or(usize::MAX);
-    match &mut transfer.request_body {
-        Body::Full(content) if content.len() <= bytes_max => copy.spawn(content.clone(), services),
-        body => {
-            let owned = services.clone();
-            let receiver = Box::new(move |content: Bytes| copy.spawn(content, &owned));
-            *body = std::mem::take(body).copied(bytes_max, &services.shares, receiver);
-        }
-    }
+    let (body, owned) = (&mut transfer.request_body, services.clone());
+    let receiver = Box::new(move |content: Bytes| copy.spawn(content, &owned));
+    *body = std::mem::take(body).copied(bytes_max, &services.shares, receiver);
 }
 
 fn head(path: Option<&str>, exchange: &Exchange, transfer: &Transfer<'_>) -> Option<RequestParts> {

@@ -2,7 +2,6 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tidegate_edge_transport::body::Body;
 use tidegate_model::gateway::Retry;
 use tidegate_policy::{Exchange, Failure};
 
@@ -23,12 +22,6 @@ pub(in crate::exchange) async fn forward(
     exchange: &mut Exchange,
     transfer: &mut Transfer<'_>,
 ) -> Result<(), Box<Failure>> {
-    if let Body::Full(content) = &transfer.request_body
-        && exchange.request.content.bytes().is_none()
-        && exchange.request.body_limit.is_none()
-    {
-        exchange.request.content.set(content.clone());
-    }
     // A connect failure leaves the body unread, so only retries need a copy.
     transfer.record_request(exchange, retry.map_or(0, |_| transfer.bytes_max()));
     let mut attempts = RouteAttempts {
