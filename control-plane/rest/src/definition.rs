@@ -152,9 +152,9 @@ fn flows() -> Value {
 
 fn listeners() -> Value {
     let listener = json!({
-        "type": "object", "required": ["type", "entrypoints"],
+        "type": "object", "required": ["type"],
         "properties": {
-            "type": {"enum": ["HTTP", "TCP", "KAFKA", "SUBSCRIPTION"]},
+            "type": {"enum": ["HTTP", "TCP", "KAFKA", "SUBSCRIPTION", "ROUTE"]},
             "paths": list(
                 &json!({
                     "type": "object", "required": ["path"],
@@ -163,6 +163,13 @@ fn listeners() -> Value {
                 "Of an HTTP listener",
             ),
             "hosts": string_list_schema("Of a TCP listener"),
+            "allow": list(
+                &json!({
+                    "type": "object", "required": ["cluster", "namespaces"],
+                    "properties": {"cluster": string_schema("A sharding tag"), "namespaces": string_list_schema("Names, or *")},
+                }),
+                "Of a route listener, which needs no entrypoints or endpoint groups",
+            ),
             "entrypoints": list(
                 &json!({
                     "type": "object", "required": ["type"],
@@ -315,7 +322,7 @@ impl JsonSchema for NewApiDefinition {
     }
 
     fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        let required = ["name", "apiVersion", "type", "listeners", "endpointGroups"];
+        let required = ["name", "apiVersion", "type", "listeners"];
         let mut schema = object(&api_properties(), &required);
         schema.insert("examples".to_owned(), json!([api_example("shop")]));
         schema
