@@ -32,6 +32,7 @@ mod patterns;
 mod plan_selection;
 mod property_reads;
 mod revoked_ids;
+mod routes;
 mod stores;
 mod supported;
 #[cfg(test)]
