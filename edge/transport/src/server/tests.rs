@@ -74,6 +74,7 @@ impl Stalled {
     async fn begin(limits: Limits) -> Stalled {
         let (server, address) = narrow_listener();
         let listeners = Listeners {
+            dynamic: None,
             http: Some(server),
             https: None,
             balancers: Balancers::default(),
@@ -155,6 +156,7 @@ fn batched_response_completes_over_tls() {
             .unwrap();
         let (server, address) = narrow_listener();
         let listeners = Listeners {
+            dynamic: None,
             http: None,
             https: Some((server, Arc::new(ArcSwap::from_pointee(config)))),
             balancers: Balancers::default(),
