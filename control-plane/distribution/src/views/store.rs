@@ -212,7 +212,7 @@ impl Views {
         self.keyset_added();
         let mut inner = self.inner.lock();
         inner.trees = trees;
-        let Inner { trees, newest } = &mut *inner;
+        let Inner { trees, newest, .. } = &mut *inner;
         newest.retain(|view_id, _| trees.has(view_id));
         for (view_id, sender) in newest.iter() {
             sender.send_replace(trees.newest(view_id));
