@@ -1,11 +1,9 @@
 //! HTTPRoute and GRPCRoute, which share their types. Rare fields are boxed to keep routes small.
 
 use serde::Deserialize;
-use tidegate_model::gateway::HeaderChanges;
+use tidegate_model::gateway::{HeaderChanges, RETRY_ATTEMPTS_MAX};
 
 use super::{object::Object, reference::Reference, status::RouteStatus};
-
-const RETRY_ATTEMPTS_MAX: u32 = 10;
 
 pub(crate) type Route = Object<RouteSpec, RouteStatus>;
 

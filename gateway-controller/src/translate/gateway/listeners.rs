@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use tidegate_model::gateway::{
-    ClientValidation, Gateway, GatewayListener, Port, PortProtocol, TlsCertificate,
+    ClientValidation, Gateway, GatewayListener, LISTENERS_MAX, PORTS_MAX, Port, PortProtocol,
+    TlsCertificate,
 };
 
 use super::{ports::PortAllocator, state::Listener};
@@ -19,9 +20,6 @@ use crate::{
         settings::Settings,
     },
 };
-
-const PORTS_MAX: usize = 64;
-const LISTENERS_MAX: usize = 1024;
 
 /// The ports of one Gateway. Listeners that are added earlier win conflicts.
 pub(super) struct PortBuilder<'a> {

@@ -27,8 +27,11 @@ pub use kinds::{GATEWAY, GATEWAY_KIND, ROUTE, ROUTE_KIND};
 pub use matches::{Match, PathMatch, Precedence, ValueMatch, compile_regex};
 pub use objects::{KEYLESS_API_PREFIX, RouteObject, keyless_api, keyless_api_id};
 pub use overlap::{Overlap, overlaps};
-pub use ports::{ClientValidation, Gateway, GatewayListener, Port, PortProtocol, TlsCertificate};
-pub use route::{Parent, Rank, Retry, Route, RouteBackend, Rule, Timeouts};
+pub use ports::{
+    ClientValidation, Gateway, GatewayListener, LISTENERS_MAX, PORTS_MAX, Port, PortProtocol,
+    TlsCertificate,
+};
+pub use route::{Parent, RETRY_ATTEMPTS_MAX, Rank, Retry, Route, RouteBackend, Rule, Timeouts};
 pub use status::{Problem, Reason, RoutingState, RoutingStatus};
 pub use validate::{NAME_BYTES_MAX, check_resource_name};
 

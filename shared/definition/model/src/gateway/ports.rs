@@ -18,9 +18,11 @@ use crate::{
     },
 };
 
-const PORTS_MAX: usize = 64;
+/// The most ports of a Gateway.
+pub const PORTS_MAX: usize = 64;
 const CERTIFICATES_MAX: usize = 64;
-pub(super) const LISTENERS_MAX: usize = 1024;
+/// The most listeners of a Gateway.
+pub const LISTENERS_MAX: usize = 1024;
 
 manifest_structs! {
     /// Ports that the edges of one sharding tag open.

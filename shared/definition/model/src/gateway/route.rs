@@ -21,6 +21,8 @@ use crate::{
     },
 };
 
+/// The most attempts after the first.
+pub const RETRY_ATTEMPTS_MAX: u32 = 10;
 const BACKENDS_MAX: usize = 16;
 /// Of all rules together, because routes are compared match by match. The Gateway API allows 128.
 const MATCHES_MAX: usize = 256;
@@ -97,7 +99,7 @@ manifest_structs! {
     /// When a call is repeated.
     pub struct Retry => route_retry {
         /// The attempts after the first.
-        pub attempts: Option<u32> => attempts: integer(0..=10, 1),
+        pub attempts: Option<u32> => attempts: integer(0..=RETRY_ATTEMPTS_MAX as i64, 1),
         /// The statuses, from 400 to 599, that count as failures.
         pub statuses: Vec<u16> => statuses: List(&Integer(400, 599)),
         /// Milliseconds between two attempts.
