@@ -1,6 +1,7 @@
 //! HTTPRoute and GRPCRoute, which share their types. Rare fields are boxed to keep routes small.
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
 use tidegate_model::gateway::{HeaderChanges, RETRY_ATTEMPTS_MAX};
 
 use super::{object::Object, reference::Reference, status::RouteStatus};
@@ -12,6 +13,7 @@ pub(crate) type Route = Object<RouteSpec, RouteStatus>;
 pub(crate) struct RouteSpec {
     pub parent_refs: Vec<Reference>,
     pub hostnames: Vec<String>,
+    #[serde(deserialize_with = "read_rules")]
     pub rules: Vec<RuleSpec>,
     pub use_default_gateways: Option<String>,
 }
@@ -26,6 +28,53 @@ pub(crate) struct RuleSpec {
     pub timeouts: Option<Box<TimeoutsSpec>>,
     pub retry: Option<Box<RetrySpec>>,
     pub session_persistence: Option<Unsupported>,
+    /// Why it could not be read. It then has only its name, matches and extensions.
+    #[serde(skip)]
+    pub error: Option<Box<str>>,
+}
+
+/// Reads each rule by itself, so that a value of another version of the CRDs cannot hide a route.
+fn read_rules<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<RuleSpec>, D::Error> {
+    let values = Vec::<Value>::deserialize(deserializer)?;
+    let rules = values.iter().map(|value| {
+        RuleSpec::deserialize(value).unwrap_or_else(|error| {
+            let partial = PartialRule::deserialize(value).unwrap_or_default();
+            partial.into_rule(&error)
+        })
+    });
+    Ok(rules.collect())
+}
+
+/// The fields that decide which requests a rule protects.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct PartialRule {
+    name: Option<String>,
+    matches: Vec<Value>,
+    filters: Vec<Value>,
+}
+
+impl PartialRule {
+    fn into_rule(self, error: &serde_json::Error) -> RuleSpec {
+        let unknown = MatchSpec {
+            path: PathSpec {
+                r#type: Some(MatchType::Unknown),
+                value: None,
+            },
+            ..MatchSpec::default()
+        };
+        let matches = self.matches.iter().map(MatchSpec::deserialize);
+        let filters = self.filters.iter().flat_map(FilterSpec::deserialize);
+        RuleSpec {
+            name: self.name,
+            matches: matches
+                .map(|it| it.unwrap_or_else(|_| unknown.clone()))
+                .collect(),
+            filters: filters.filter(|it| it.extension_ref.is_some()).collect(),
+            error: Some(error.to_string().into()),
+            ..RuleSpec::default()
+        }
+    }
 }
 
 /// An object of which only the presence matters.

@@ -9,7 +9,7 @@ use tidegate_model::gateway::{
 
 use super::backends::Resolver;
 use crate::{
-    objects::route::{CorsSpec, FilterSpec, MirrorSpec, PathModifier, UrlChange},
+    objects::route::{CorsSpec, FilterSpec, MirrorSpec, PathModifier, RuleSpec, UrlChange},
     translate::cause::{Cause, Reason, unsupported},
 };
 
@@ -19,6 +19,22 @@ pub(super) fn api(spec: &FilterSpec) -> Option<&str> {
     let is_api = reference.group.as_deref() == Some("tidegate.io")
         && reference.kind.as_deref() == Some("Api");
     is_api.then_some(reference.name.as_str())
+}
+
+/// Returns the API that a rule is meant to have, even if its filter is misspelt or on a backend.
+pub(super) fn intended_api(rule: &RuleSpec) -> Option<&str> {
+    let of_backends = rule.backend_refs.iter().flat_map(|it| &it.filters);
+    let mut all = rule.filters.iter().chain(of_backends);
+    let exact = all.clone().find_map(api);
+    exact.or_else(|| all.find_map(misspelt_api))
+}
+
+fn misspelt_api(spec: &FilterSpec) -> Option<&str> {
+    let reference = spec.extension_ref.as_ref()?;
+    let group = reference.group.as_deref().unwrap_or_default();
+    let kind = reference.kind.as_deref().unwrap_or_default();
+    (group.contains("tidegate") || kind.eq_ignore_ascii_case("Api"))
+        .then_some(reference.name.as_str())
 }
 
 /// Returns whether only a rule can have this filter. [`translate`] skips such filters.

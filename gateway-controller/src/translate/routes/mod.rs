@@ -7,6 +7,7 @@ mod filters;
 mod matches;
 mod rules;
 mod summary;
+mod widen;
 
 pub use build::route;
 pub(super) use summary::Attachment;

@@ -2,44 +2,54 @@
 
 use tidegate_model::gateway::{Retry, RouteBackend, Rule, Timeouts};
 
-use super::{backends::Resolver, filters, matches};
+use super::{backends::Resolver, filters, matches, widen::widen};
 use crate::{
     objects::route::{BackendRef, RetrySpec, RuleSpec},
     translate::cause::{Cause, Reason, require_valid, unsupported},
 };
+
+/// Replaces a name that no API can have, so that the rule stays protected.
+const INVALID_API: &str = "(invalid name)";
 
 /// Returns the rules that can match, and the errors of invalid rules and dropped matches.
 pub(super) fn translate(
     resolver: &mut Resolver<'_>,
     specs: &[RuleSpec],
 ) -> (Vec<Rule>, Vec<Cause>) {
-    let (mut rules, mut errors) = (Vec::new(), Vec::new());
+    let (mut rules, mut errors) = (Vec::<Rule>::new(), Vec::new());
     for (index, spec) in specs.iter().enumerate() {
+        // Analytics name a rule by its position, which must stay that in the Kubernetes object.
+        let shifted = (rules.len() != index).then(|| index.to_string());
         let mut base = Rule {
-            name: spec.name.clone(),
-            api: spec
-                .filters
-                .iter()
-                .find_map(filters::api)
-                .map(str::to_owned),
+            name: spec.name.clone().or(shifted),
+            api: filters::intended_api(spec).map(str::to_owned),
             ..Rule::default()
         };
+        let mut fault = spec
+            .error
+            .as_deref()
+            .map(|it| Reason::UnsupportedValue.because(it));
         for (position, spec) in spec.matches.iter().enumerate() {
             match matches::translate(spec) {
                 Ok(translated) => base.matches.push(translated),
+                // Dropping it would pass protected requests to a wider rule.
+                Err(cause) if base.api.is_some() => {
+                    base.matches.push(widen(spec));
+                    fault.get_or_insert_with(|| cause.at(&format!("matches[{position}]")));
+                }
                 Err(cause) => errors.push(cause.at(&format!("rules[{index}].matches[{position}]"))),
             }
         }
+        // The references of a dropped rule count in `ResolvedRefs` too.
+        let completed = complete(resolver, spec, base.clone());
         // Without any match, the rule would match every request.
         if base.matches.is_empty() && !spec.matches.is_empty() {
             continue;
         }
-        rules.push(
-            complete(resolver, spec, base.clone()).unwrap_or_else(|cause| {
-                errors.push(cause.at(&format!("rules[{index}] responds 500")));
-                failing(base, cause.message)
-            }),
-        );
+        rules.push(fault.map_or(completed, Err).unwrap_or_else(|cause| {
+            errors.push(cause.at(&format!("rules[{index}] responds 500")));
+            failing(base, cause.message)
+        }));
     }
     (rules, errors)
 }
@@ -71,9 +81,8 @@ fn complete(resolver: &mut Resolver<'_>, spec: &RuleSpec, mut rule: Rule) -> Res
 
 fn failing(mut rule: Rule, message: String) -> Rule {
     rule.invalid = Some(message);
-    // The matches are valid, so what remains is a name that no API can have.
-    if !rule.violations().is_empty() {
-        rule.api = None;
+    if rule.violations().iter().any(|it| it.path == "api") {
+        rule.api = Some(INVALID_API.to_owned());
     }
     rule
 }

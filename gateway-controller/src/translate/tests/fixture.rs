@@ -18,6 +18,8 @@ pub(super) const CLASS: &str = "GatewayClass /tidegate";
 pub(super) const GATEWAY: &str = "Gateway shop/main";
 pub(super) const ROUTE: &str = "HTTPRoute shop/orders";
 pub(super) const HTTP: &str = "{name: web, port: 80, protocol: HTTP}";
+pub(super) const API: &str =
+    "{type: ExtensionRef, extensionRef: {group: tidegate.io, kind: Api, name: paid}}";
 pub(super) const BACKEND: &str = "backendRefs: [{name: app, port: 80}]";
 
 /// Parses the fields of a YAML mapping in flow style.

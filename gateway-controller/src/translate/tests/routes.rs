@@ -1,9 +1,7 @@
 use serde_json::from_value;
 use tidegate_model::gateway::{PathMatch, Rule, Target};
 
-use super::fixture::{BACKEND, Fixture, GATEWAY, ROUTE, key, yaml};
-
-const API: &str = "{type: ExtensionRef, extensionRef: {group: tidegate.io, kind: Api, name: paid}}";
+use super::fixture::{API, BACKEND, Fixture, GATEWAY, ROUTE, key, yaml};
 
 #[test]
 fn a_route_attaches_by_section_port_namespace_and_host() {
@@ -182,7 +180,7 @@ fn an_invalid_rule_keeps_its_matches_and_its_api() {
 }
 
 #[test]
-fn an_invalid_match_never_widens_a_rule() {
+fn an_invalid_match_never_widens_a_rule_without_an_api() {
     let mut f = Fixture::new();
     let invalid = "{path: {type: RegularExpression, value: '('}}";
     f.rule(&format!("matches: [{invalid}, {{method: GET}}]"));
