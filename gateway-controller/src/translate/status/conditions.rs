@@ -80,6 +80,14 @@ impl<'a> Conditions<'a> {
         self
     }
 
+    /// Appends a text to the message of the last condition.
+    pub(super) fn with_suffix(mut self, suffix: &str) -> Self {
+        if let Some(last) = self.list.last_mut() {
+            last.message = format!("{} {suffix}", last.message).trim_start().into();
+        }
+        self
+    }
+
     /// Returns the list with the stored order, unchanged transition times and others' conditions.
     pub(super) fn merge(self, stored: &[Condition]) -> Vec<Condition> {
         let mut list = self.list;

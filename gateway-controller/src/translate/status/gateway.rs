@@ -49,6 +49,9 @@ pub(super) fn patches(
             patches.extend(listener_set(ctx, set, state, &report));
         }
     }
+    let sets = ctx.cluster.listener_sets.keys();
+    let detached = sets.filter(|key| !ctx.gateways.parents.contains_key(*key));
+    patches.extend(detached.filter_map(|key| detached_listener_set(ctx, key, now)));
     patches
 }
 
@@ -123,11 +126,38 @@ fn listener_set(
         .or(pending.as_ref());
     let status = ListenerSetStatus {
         conditions: accepted(parent, generation, report.now)
+            .with_suffix(&author(ctx))
             .true_unless(Type::Programmed, unprogrammed)
             .merge(&object.status.conditions),
         listeners: report.listeners(key, parent, generation, &object.status.listeners),
     };
     StatusPatch::if_changed(key, object, &status)
+}
+
+/// Resets the status that this controller gave to a ListenerSet whose Gateway it no longer has.
+fn detached_listener_set(ctx: &Context<'_>, key: &Key, now: &str) -> Option<StatusPatch> {
+    let object = ctx.cluster.listener_sets.get(key)?.as_ref();
+    let (stored, suffix) = (&object.status.conditions, author(ctx));
+    if !stored
+        .iter()
+        .any(|it| it.message.ends_with(suffix.as_str()))
+    {
+        return None;
+    }
+    let cause = Reason::Pending.because("the Gateway does not exist, or waits for a controller");
+    let status = ListenerSetStatus {
+        conditions: Conditions::new(object.metadata.generation, now)
+            .with(Type::Accepted, ConditionStatus::Unknown, Some(&cause))
+            .with(Type::Programmed, ConditionStatus::Unknown, Some(&cause))
+            .merge(stored),
+        listeners: Vec::new(),
+    };
+    StatusPatch::if_changed(key, object, &status)
+}
+
+/// Ends a message in the status of a ListenerSet, which has no field for its controller.
+fn author(ctx: &Context<'_>) -> String {
+    format!("(controller {})", ctx.settings.controller_name)
 }
 
 /// Starts a list with `Accepted`, which names invalid listeners even if it is true.

@@ -1,4 +1,4 @@
-use super::fixture::{Fixture, GATEWAY, HTTP, ROUTE, yaml};
+use super::fixture::{Fixture, GATEWAY, HTTP, ROUTE, key, yaml};
 
 const SET: &str = "ListenerSet team/z";
 const ALL: &str = "allowedListeners: {namespaces: {from: All}}";
@@ -106,4 +106,26 @@ fn a_route_reaches_the_listeners_of_a_set_only_through_the_set() {
         f.manifest().ports[0].listeners[1].namespace.as_deref(),
         Some("team")
     );
+}
+
+#[test]
+fn a_set_loses_only_this_controllers_status_with_its_gateway() {
+    let mut f = Fixture::new();
+    f.gateway(HTTP, ALL);
+    f.spec(SET, &set(TEAM));
+    f.reconcile();
+    f.objects.remove(&key(GATEWAY));
+    f.cluster.remove(&key(GATEWAY));
+    f.reconcile();
+    f.check(
+        SET,
+        "",
+        "Accepted=Unknown/Pending Programmed=Unknown/Pending",
+    );
+    assert!(f.status(SET)["listeners"].as_array().unwrap().is_empty());
+
+    let foreign = yaml("conditions: [{type: Accepted, status: 'True'}]");
+    f.edit(SET, |it| it["status"] = foreign.clone());
+    f.reconcile();
+    assert_eq!(*f.status(SET), foreign);
 }
