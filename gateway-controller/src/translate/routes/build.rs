@@ -2,9 +2,9 @@
 
 use tidegate_model::gateway::Route;
 
-use super::{attachment::attach, backends::Resolver, rules, summary::RouteSummary};
+use super::{attachment::attach, backends::Resolver, grpc, rules, summary::RouteSummary};
 use crate::{
-    objects::Key,
+    objects::{Key, ObjectKind},
     translate::{cause::Reason, context::Context, names},
 };
 
@@ -26,7 +26,10 @@ pub fn route(ctx: &Context<'_>, key: &Key) -> (RouteSummary, Option<Route>) {
     summary.attachments = attachments;
 
     let mut resolver = Resolver::new(ctx.cluster, key);
-    let (rules, errors) = rules::translate(&mut resolver, &object.spec.rules);
+    let (mut rules, errors) = rules::translate(&mut resolver, &object.spec.rules);
+    if key.kind == ObjectKind::GrpcRoute {
+        grpc::adapt(&mut rules);
+    }
     summary.references = resolver.references.into_iter().collect();
     summary.unresolved = resolver.unresolved;
     if rules.iter().all(|rule| rule.invalid.is_some()) {

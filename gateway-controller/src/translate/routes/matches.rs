@@ -53,6 +53,14 @@ fn grpc_path(spec: &GrpcMethod) -> Result<PathMatch, Cause> {
     )
 }
 
+/// Returns the pattern of the method, if a gRPC match names no service.
+pub(super) fn method_of_any_service(translated: &Match) -> Option<&str> {
+    let PathMatch::Regex(pattern) = &translated.path else {
+        return None;
+    };
+    pattern.strip_prefix(format!("/{ANY_SEGMENT}/").as_str())
+}
+
 /// Returns the pattern of a service or a method as a part of the pattern of a path.
 fn segment_pattern(pattern: Option<&str>) -> Result<String, Cause> {
     let Some(pattern) = pattern else {

@@ -4,6 +4,7 @@ mod attachment;
 mod backends;
 mod build;
 mod filters;
+mod grpc;
 mod matches;
 mod rules;
 mod summary;

@@ -1,5 +1,6 @@
 mod fixture;
 mod gateways;
+mod grpc;
 mod invalid_rules;
 mod listener_sets;
 mod policies;
