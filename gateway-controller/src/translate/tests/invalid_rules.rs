@@ -58,7 +58,7 @@ fn other_invalid_conditions_of_a_protected_rule_accept_any_value() {
             "path: {type: Glob, value: '/a/*'}",
             "path: {regex: '/a(?s:.*)'}",
         ),
-        ("method: [GET]", "path: {regex: '(?s:.*)'}"),
+        ("method: 5", "path: {regex: '(?s:.*)'}"),
     ] {
         let fields = format!("matches: [{{{written}}}], filters: [{API}], {BACKEND}");
         check_failing(&fields, Some("paid"), expected);
