@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use tidegate_model::gateway::{Parent, host_intersection};
+use tidegate_model::gateway::{LISTENERS_MAX, Parent, host_intersection};
 
 use super::summary::Attachment;
 use crate::{
@@ -21,7 +21,7 @@ pub(super) fn attach(
     key: &Key,
     spec: &RouteSpec,
 ) -> (Vec<Attachment>, Vec<Parent>) {
-    let (mut attachments, mut parents) = (Vec::new(), Vec::new());
+    let (mut attachments, mut parents) = (Vec::new(), Vec::<Parent>::new());
     for (index, reference) in spec.parent_refs.iter().enumerate() {
         let parent = reference
             .key(ObjectKind::Gateway, key)
@@ -37,7 +37,8 @@ pub(super) fn attach(
                 .is_none_or(|name| *name == it.spec.name)
                 && reference.port.is_none_or(|port| port == it.spec.port)
         });
-        let accepting = accepting(ctx, key, spec, parent, named.collect());
+        let known = parents.len();
+        let mut accepting = accepting(ctx, key, spec, parent, named.collect());
         for listener in accepting.iter().flatten().filter(|it| it.in_manifest) {
             let entry = Parent {
                 gateway: names::manifest(&ctx.settings.tag, &state.gateway),
@@ -50,6 +51,12 @@ pub(super) fn attach(
             if !parents.contains(&entry) {
                 parents.push(entry);
             }
+        }
+        // The control plane would reject the route for all its parents.
+        if parents.len() > LISTENERS_MAX {
+            parents.truncate(known);
+            let message = format!("a route can attach to at most {LISTENERS_MAX} listeners");
+            accepting = Err(Reason::TooManyListeners.because(message));
         }
         attachments.push(Attachment {
             index,

@@ -1,5 +1,5 @@
 use serde_json::from_value;
-use tidegate_model::gateway::{PathMatch, Rule, Target};
+use tidegate_model::gateway::{LISTENERS_MAX, PathMatch, Rule, Target};
 
 use super::fixture::{API, BACKEND, Fixture, GATEWAY, ROUTE, key, yaml};
 
@@ -216,4 +216,24 @@ fn grpc_methods_become_paths() {
         assert_eq!(rule.matches[0].path, path);
         assert!(rule.backends[0].upstream.http2);
     }
+}
+
+#[test]
+fn only_the_parents_beyond_the_limit_of_listeners_are_rejected() {
+    let mut f = Fixture::new();
+    let listeners = (0..LISTENERS_MAX)
+        .map(|n| format!("{{name: l{n}, port: 80, protocol: HTTP, hostname: h{n}.test}}"));
+    let listeners = Vec::from_iter(listeners).join(", ");
+    f.spec(
+        "Gateway shop/large",
+        &format!("gatewayClassName: tidegate, listeners: [{listeners}]"),
+    );
+    f.spec(
+        ROUTE,
+        "parentRefs: [{name: main}, {name: large}], rules: [{}]",
+    );
+    f.reconcile();
+    f.check(ROUTE, "/parents/0", "Accepted=True");
+    f.check(ROUTE, "/parents/1", "Accepted=False/TooManyListeners");
+    assert_eq!(f.route().parents.len(), 1);
 }
