@@ -42,6 +42,10 @@ impl<'a> Protection<'a> {
         if is_protected(&object.route) {
             let stored = self.resolver.index.route(id).map(|it| &it.object.route);
             for part in newly_protected(&object.route, stored) {
+                let part = RouteObject {
+                    route: part,
+                    apis: object.apis.clone(),
+                };
                 self.check(id, &part)?;
             }
         }
@@ -50,7 +54,8 @@ impl<'a> Protection<'a> {
         Ok(())
     }
 
-    fn check(&self, id: &str, route: &Route) -> Result<(), AdminError> {
+    fn check(&self, id: &str, part: &RouteObject) -> Result<(), AdminError> {
+        let route = &part.route;
         let tag = self.resolver.index.tags.get(&route.tag);
         let mut others = tag
             .map(|it| it.foreign_protected(route))
@@ -84,8 +89,36 @@ impl<'a> Protection<'a> {
                     ));
                 }
             }
+            if self.takes_from(other, part)? {
+                let message = format!(
+                    "the route {other_id:?} may take requests that the route {id:?} protects, whose API does not allow \
+                     the namespace {:?}: use another host or path, or allow that namespace",
+                    other.route.namespace
+                );
+                return Err(AdminError::precondition(
+                    ErrorCode::ProtectedRequests,
+                    message,
+                ));
+            }
         }
         Ok(())
+    }
+
+    /// Whether a rule of `earlier` would serve requests of `later` under another API, without consent. Its own API could
+    /// allow every namespace just to get those requests, with their keys.
+    fn takes_from(&self, earlier: &RouteObject, later: &RouteObject) -> Result<bool, AdminError> {
+        let mut checked = BTreeSet::new();
+        for overlap in overlaps(&earlier.route, &later.route) {
+            let api = api_of(later, overlap.protected_rule);
+            if overlap.precedes
+                && api_of(earlier, overlap.rule).is_some_and(|taker| Some(taker) != api)
+                && checked.insert(api)
+                && !self.consents(api, &earlier.route)?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     fn consents(&self, api: Option<&ApiId>, route: &Route) -> Result<bool, AdminError> {
@@ -131,6 +164,7 @@ fn protected_part(
         Some(Rule {
             name: Some(format!("rules[{index}]")),
             matches,
+            api: rule.api.clone(),
             ..Rule::default()
         })
     });

@@ -34,7 +34,14 @@ fn the_first_protected_route_wins_in_either_precedence() {
         cluster.draft("eu", &both[..1]).unwrap();
         assert_rejected(cluster.draft("eu", &both[1..]), TAKEN);
         cluster
-            .deploy(ADMIN, &[both[1].clone(), consenting("a", &["a", "b"])])
+            .deploy(
+                ADMIN,
+                &[
+                    both[1].clone(),
+                    consenting("a", &["a", "b"]),
+                    consenting("b", &["a", "b"]),
+                ],
+            )
             .unwrap();
     }
 }
@@ -133,4 +140,20 @@ fn an_unprotected_rule_is_reported_while_it_precedes_a_protected_one() {
         let expected = Vec::from_iter(is_reported.then_some("eu.b:ProtectedRequests"));
         assert_eq!(problems(&cluster, &[edge()]), expected);
     }
+}
+
+#[test]
+fn an_earlier_route_takes_no_requests_by_allowing_every_namespace() {
+    let (mut cluster, own) = (teams(), |path: &str| route("a", path, Some("a")));
+    cluster
+        .deploy(
+            ADMIN,
+            &[consenting("b", &["*"]), route("b", "/pay/x", Some("b"))],
+        )
+        .unwrap();
+    assert_rejected(cluster.draft("eu", &[own("/pay")]), TAKEN);
+    cluster.draft("eu", &[own("/pay/x/y")]).unwrap();
+    cluster
+        .deploy(ADMIN, &[consenting("a", &["a", "b"]), own("/pay")])
+        .unwrap();
 }
