@@ -144,34 +144,33 @@ impl CompiledPort {
         input: &MatchInput<'_>,
         apis: &CompiledSnapshot,
     ) -> Option<&'p Candidate> {
-        let best = listener.find(input, |_| true);
-        if let Some(best) = best {
-            if protects(&best.rule, apis) {
-                return Some(best);
-            }
-            if let Some(protected) = listener.find(input, |rule| protects(rule, apis)) {
-                let may_take = shares_with(&protected.rule, &best.rule.route.namespace, apis);
-                return Some(if may_take { best } else { protected });
-            }
+        if let Some(namespace) = &listener.namespace
+            && let Some(protected) = self.find_on_wider_listeners(namespace, input, apis)
+        {
+            return Some(protected);
         }
-        let Some(namespace) = &listener.namespace else {
-            return best;
-        };
-        let protected = self.find_on_wider_listeners(input, apis);
-        protected
-            .filter(|it| !shares_with(&it.rule, namespace, apis))
-            .or(best)
+        let best = listener.find(input, |_| true)?;
+        if protects(&best.rule, apis) {
+            return Some(best);
+        }
+        listener
+            .find(input, |rule| protects(rule, apis))
+            .filter(|it| !shares_with(&it.rule, &best.rule.route.namespace, apis))
+            .or(Some(best))
     }
 
-    /// Returns the protected match that would get the request if other namespaces had added no listeners.
+    /// Returns the protected match whose request a more specific listener of `namespace` may not take.
     fn find_on_wider_listeners(
         &self,
+        namespace: &str,
         input: &MatchInput<'_>,
         apis: &CompiledSnapshot,
     ) -> Option<&Candidate> {
         let listeners = host_keys(input.host).filter_map(|key| self.listeners.get(key));
         for listener in listeners.skip(1) {
-            let found = listener.find(input, |rule| protects(rule, apis));
+            let found = listener
+                .find(input, |rule| protects(rule, apis))
+                .filter(|it| !shares_with(&it.rule, namespace, apis));
             if found.is_some() || listener.namespace.is_none() {
                 return found;
             }

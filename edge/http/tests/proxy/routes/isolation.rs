@@ -136,8 +136,9 @@ impl Model {
         let last = (listener..3)
             .find(|it| self.owners[*it].is_none())
             .unwrap_or(2);
-        let protected = (listener..=last).find_map(|it| self.best(it, host, path, true));
-        let overriding = protected.filter(|it| {
+        let order = (listener + 1..=last).chain([listener]);
+        let mut protected = order.filter_map(|it| self.best(it, host, path, true));
+        let overriding = protected.find(|it| {
             let taker = match it.listener == listener {
                 true => winner.unwrap().namespace,
                 false => self.owners[listener].unwrap(),

@@ -76,3 +76,26 @@ fn another_spelling_of_a_protected_path_is_not_served_without_its_api() {
         assert_eq!(edge.winner(request, &[]), expected, "{request}");
     }
 }
+
+#[test]
+fn a_listener_takes_no_protected_request_under_its_own_api() {
+    let edge = protecting_orders();
+    edge.set_apis(&apis([
+        consenting("orders", &["shop"]),
+        consenting("posts", &["*"]),
+    ]));
+    edge.set_listeners(&json!([
+        {"name": "web"},
+        {"name": "wide", "host": "*.test", "namespace": "blog"},
+        {"name": "exact", "host": "gateway.test", "namespace": "blog"},
+    ]));
+    for listener in ["wide", "exact"] {
+        let rules = json!([under("posts", rule("blog", prefix("/")))]);
+        edge.put(
+            &format!("eu.{listener}"),
+            &route_on(listener, &[], "blog", rules),
+        );
+        assert_eq!(edge.winner("GET /shop/orders/7", &[]), "orders");
+    }
+    assert_eq!(edge.winner("GET /posts", &[]), "blog");
+}
