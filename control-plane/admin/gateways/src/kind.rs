@@ -107,12 +107,7 @@ impl KindRules for RoutingKind {
         change: &DocumentChange<'_>,
     ) -> Result<(), AdminError> {
         let tag = tag_of(change.id);
-        Ok(rights::require(
-            check.principal,
-            change.environment,
-            tag,
-            change.action(),
-        )?)
+        rights::require_change(check, change.environment, tag, change.action())
     }
 
     fn sees_event(&self, watcher: Watcher<'_>, id: &str) -> Result<Option<bool>, ReadError> {

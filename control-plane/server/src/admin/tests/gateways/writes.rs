@@ -18,7 +18,7 @@ use super::fixture::{
 use crate::admin::{
     kinds::KINDS,
     tests::{
-        cluster::{ADMIN, Cluster, ENV, api, with},
+        cluster::{ADMIN, Cluster, ENV, api, manifest, with},
         rules::assert_rejected,
     },
 };
@@ -217,4 +217,24 @@ fn reads_do_not_grow_with_the_routes() {
         cluster.state.reads.take()
     });
     assert_eq!(reads[1], reads[3]);
+}
+
+#[test]
+fn a_restricted_tag_is_for_its_groups_and_its_controller() {
+    let mut cluster = with_gateway();
+    let unconfined = json!({"scope": "ENVIRONMENT", "permissions": {"GATEWAY": "CRUD"}});
+    let settings = json!({"restrictedTags": {"EU": ["team-a"]}});
+    for document in [
+        manifest("Role", "PUBLISHER", unconfined),
+        manifest("Environment", "DEFAULT", settings),
+    ] {
+        cluster.draft(ADMIN, &[document]).unwrap();
+    }
+    for document in [gateway("eu", "main", 81), route("bob", "/", None)] {
+        assert_rejected(cluster.draft("bob", &[document]), "only the groups");
+    }
+    cluster.draft("bob", &[gateway("us", "main", 80)]).unwrap();
+    for user in ["ada", "eu"] {
+        cluster.draft(user, &[route(user, "/", None)]).unwrap();
+    }
 }
