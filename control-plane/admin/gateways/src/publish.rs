@@ -6,11 +6,11 @@ use tidegate_control_access::decode;
 use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, dry_run};
 use tidegate_model::{
     ErrorCode, Violation,
-    gateway::{Gateway, KEYLESS_API_PREFIX, Route},
+    gateway::{Gateway, KEYLESS_API_PREFIX, Route, check_resource_name},
 };
 use tidegate_state::{
     Collection as _, DocumentRecord, EnvironmentId, Op, StateReader, derived::DerivedIndex as _,
-    op::PutApi, query,
+    level, op::PutApi, query,
 };
 
 use crate::{
@@ -224,12 +224,17 @@ impl DocumentChanges<'_> {
     }
 }
 
-/// An API with the ID of a gateway's keyless API would get its analytics and logs.
+/// An API with the ID of a gateway's keyless API would get its analytics and logs. Earlier releases allow any ID, so
+/// only those that a gateway can have are reserved.
 fn check_api_id(state: &dyn StateReader, put: &PutApi) -> Result<(), AdminError> {
     let id = &put.record.id;
-    if id.starts_with(KEYLESS_API_PREFIX) && query::api(state, &put.environment, id)?.is_none() {
+    let name = id.strip_prefix(KEYLESS_API_PREFIX);
+    if name.is_some_and(|name| check_resource_name(tag_of(name), name).is_ok())
+        && query::feature_level(state)? >= level::GATEWAYS
+        && query::api(state, &put.environment, id)?.is_none()
+    {
         let expected = format!(
-            "an ID that does not begin with {KEYLESS_API_PREFIX:?}, which is reserved for gateways"
+            "another form of ID than {KEYLESS_API_PREFIX}TAG.NAME, which is reserved for gateways"
         );
         return Err(Violation::new("id", id, expected).into());
     }

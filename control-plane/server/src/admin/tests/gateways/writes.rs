@@ -183,6 +183,14 @@ fn no_api_takes_the_id_of_a_keyless_api() {
         Cluster::new().draft(ADMIN, &[api("gateway:eu.main", "/a")]),
         "reserved for gateways",
     );
+    for (level, id) in [
+        (level::GATEWAYS, "gateway:orders"),
+        (level::GATEWAYS - 1, "gateway:eu.main"),
+    ] {
+        Cluster::at_level(level)
+            .draft(ADMIN, &[api(id, "/a")])
+            .unwrap();
+    }
 }
 
 #[test]
