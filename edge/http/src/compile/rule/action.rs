@@ -33,7 +33,7 @@ pub(crate) struct Choice {
     pub(crate) filters: Box<[Arc<CompiledFilters>]>,
     /// Why it responds 500.
     pub(crate) invalid: Option<Box<str>>,
-    /// Differs between the choices of a rule, and between its versions.
+    /// Differs between the choices of a rule, its versions, and the client certificates of its Gateways.
     pub(crate) digest: u64,
 }
 
@@ -148,7 +148,7 @@ fn backend_choices(
             backend: ctx.backend(groups, rule)?,
             filters: of_rule.cloned().into_iter().chain(own).collect(),
             invalid,
-            digest: digest(&(rule, index)),
+            digest: digest(&(rule, index, ctx.backend_identity.map(|it| &it.chain))),
         });
     }
     Ok(choices)

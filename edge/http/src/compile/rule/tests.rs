@@ -3,6 +3,7 @@ use std::{sync::Arc, time::Duration};
 use rand::{SeedableRng as _, rngs::SmallRng};
 use serde_json::{Value, json};
 use tidegate_edge_core::compile::ApiRejection;
+use tidegate_edge_transport::upstream::ClientIdentity;
 use tidegate_model::{ApiId, gateway::PathChange};
 
 use super::{RuleAction, RuleContext, Upstreams, location::PathRewrite};
@@ -116,4 +117,27 @@ fn prefix_is_replaced_by_whole_segments() {
         let rewrite = PathRewrite::new(&PathChange::Prefix(replacement.to_owned()));
         assert_eq!(rewrite.apply(path, prefix_len), expected);
     }
+}
+
+#[test]
+fn gateways_with_different_client_certificates_share_no_cached_responses() {
+    let digest = |certificate: u8| {
+        let identity = ClientIdentity {
+            chain: vec![vec![certificate].into()],
+            key: Vec::new(),
+        };
+        let ctx = RuleContext {
+            label: "route/0".into(),
+            api: &ApiId::parse("api").unwrap(),
+            backend_identity: Some(&identity),
+            node: &node(&[]),
+            upstreams: &Upstreams::default(),
+        };
+        let rule = json!({"backends": [backend("a.test", 1)]});
+        let action = RuleAction::compile(&serde_json::from_value(rule).unwrap(), &ctx).unwrap();
+        action.choose(&mut SmallRng::seed_from_u64(1)).digest
+    };
+    let [first, same, other] = [1, 1, 2].map(digest);
+    assert_eq!(first, same);
+    assert_ne!(first, other);
 }
