@@ -310,7 +310,7 @@ export const OBJECTS = {
     host: {"kind":"text","description":"The name of the endpoints in `Host` and in their certificates. By default each has its own name or address."},
   },
   listener: {
-    type: {"kind":"choice","options":["http","subscription","tcp","kafka"],"required":true,"description":"The protocol of the clients. `subscription` is for webhooks."},
+    type: {"kind":"choice","options":["http","subscription","tcp","kafka","route"],"required":true,"description":"The protocol of the clients. `subscription` is for webhooks, and `route` lets routes name an HTTP proxy API."},
     pathMappings: {"kind":"list","description":"Patterns such as `/products/:id`, which group paths in analytics."},
     cors: {"object":"cors"},
     hosts: {"kind":"list","description":"The server names (SNI) that select the API."},
@@ -531,6 +531,10 @@ export const OBJECTS = {
     keyName: {"kind":"text","required":true,"description":"The name of the TSIG key."},
     algorithm: {"kind":"choice","options":["hmac-sha256","hmac-sha384","hmac-sha512"],"default":"hmac-sha256","description":"The algorithm of the TSIG key."},
     secret: {"kind":"text","required":true,"description":"The TSIG key in Base64. It is stored encrypted."},
+  },
+  route_consent: {
+    cluster: {"kind":"text","required":true,"description":"The sharding tag of the routes, which must be among the API's `tags`."},
+    namespaces: {"kind":"list","required":true,"description":"The namespaces of the routes, or `*` for all."},
   },
   sasl_extension: {
     extensionKey: {"kind":"text","required":true,"description":"The name, such as `logicalCluster`. It has only letters."},
