@@ -6,6 +6,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use tidegate_control_access::decode;
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::gateway::{Gateway, Route, RouteObject, Rule, Target, overlaps};
 use tidegate_state::{
@@ -15,8 +16,9 @@ use tidegate_state::{
 };
 
 use crate::{
+    binding::{Binding, BoundRoute, api_of},
     protected_routes::{ProtectedRoutes, is_protected},
-    stored::{GATEWAYS, ROUTES, object, tag_of},
+    stored::{GATEWAYS, ROUTE_LOCKS, ROUTES, object, tag_of},
 };
 
 #[derive(Clone, Default)]
@@ -27,7 +29,7 @@ pub(crate) struct RoutingIndex {
     pub references: InvertedIndex<Reference>,
 }
 
-/// The `api` of a rule, and the ID that edges have for it.
+/// The `api` of a rule, and the ID that it has resolved to.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Reference {
     pub name: String,
@@ -60,6 +62,7 @@ pub(crate) struct RouteEntry {
     pub version: Version,
     /// Its rules are [summaries](summarize).
     pub object: Arc<RouteObject>,
+    pub binding: Arc<Binding>,
     /// Computed when status first needs them, and dropped when a protected route that overlaps this one changes.
     conflicts: OnceLock<BTreeSet<Conflict>>,
 }
@@ -89,7 +92,11 @@ impl DerivedIndex for RoutingIndex {
                 Source::live(environment, documents.kind),
             ]
         };
-        [of_kind(GATEWAYS), of_kind(ROUTES)].concat()
+        let mut sources = [of_kind(GATEWAYS), of_kind(ROUTES)].concat();
+        sources.push(Source::resources_from(
+            ROUTE_LOCKS.resource_key(environment, ""),
+        ));
+        sources
     }
 
     /// A gateway and a route may have the same ID.
@@ -109,7 +116,9 @@ impl DerivedIndex for RoutingIndex {
                 .insert(id.to_owned(), GatewayEntry { version, listeners });
         }
         let version = Version::read(state, environment, ROUTES, id)?;
-        let route = version.map(|it| RouteEntry::read(state, it)).transpose()?;
+        let route = version
+            .map(|it| RouteEntry::read(state, environment, id, it))
+            .transpose()?;
         self.references
             .set(id, route.iter().flat_map(RouteEntry::references));
         tag.set_route(id, route);
@@ -142,10 +151,10 @@ impl TagIndex {
     }
 
     /// Returns the protected routes of other namespaces that share a gateway and a host with `route`, with their IDs.
-    pub(crate) fn foreign_protected(&self, route: &Route) -> Vec<(&str, &RouteObject)> {
+    pub(crate) fn foreign_protected(&self, route: &Route) -> Vec<(&str, BoundRoute<'_>)> {
         let ids = self.protected.sharing_hosts(route).into_iter();
-        ids.filter_map(|id| Some((id.as_str(), &*self.routes.get(id)?.object)))
-            .filter(|(_, other)| other.route.namespace != route.namespace)
+        ids.filter_map(|id| Some((id.as_str(), self.routes.get(id)?.bound())))
+            .filter(|(_, other)| other.object.route.namespace != route.namespace)
             .collect()
     }
 
@@ -153,7 +162,7 @@ impl TagIndex {
     pub(crate) fn conflicts<'a>(&self, entry: &'a RouteEntry) -> &'a BTreeSet<Conflict> {
         entry.conflicts.get_or_init(|| {
             let (route, mut conflicts) = (&entry.object.route, BTreeSet::new());
-            for (_, other) in self.foreign_protected(route) {
+            for (_, BoundRoute { object: other, .. }) in self.foreign_protected(route) {
                 let found = overlaps(route, &other.route).into_iter();
                 conflicts.extend(found.filter(|it| it.precedes).map(|it| Conflict {
                     rule: it.rule,
@@ -185,27 +194,39 @@ impl Version {
 }
 
 impl RouteEntry {
-    fn read(state: &dyn StateReader, version: Version) -> Result<Self, AdminError> {
+    fn read(
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        id: &str,
+        version: Version,
+    ) -> Result<Self, AdminError> {
+        let binding: Binding = match ROUTE_LOCKS.get(state, environment, id)? {
+            Some(stored) => decode(&stored.value)?,
+            None => Binding::default(),
+        };
         let mut published: RouteObject = object(state, &version.object_hash)?;
         published.route.rules = published.route.rules.iter().map(summarize).collect();
         Ok(Self {
             version,
             object: Arc::new(published),
+            binding: Arc::new(binding),
             conflicts: OnceLock::new(),
         })
     }
 
     fn references(&self) -> impl Iterator<Item = Reference> {
-        self.object.route.apis().map(move |name| Reference {
-            name: name.to_owned(),
-            id: self.object.apis.get(name).cloned(),
+        self.binding.apis.iter().map(|(name, id)| Reference {
+            name: name.clone(),
+            id: id.clone(),
         })
     }
-}
 
-/// Returns the ID of the API that a rule names, if that is deployed.
-pub(crate) fn api_of(object: &RouteObject, rule: usize) -> Option<&ApiId> {
-    object.apis.get(object.route.rules.get(rule)?.api.as_ref()?)
+    pub(crate) fn bound(&self) -> BoundRoute<'_> {
+        BoundRoute {
+            object: &self.object,
+            binding: &self.binding,
+        }
+    }
 }
 
 /// Returns a rule without its filters and backends. If those make requests fail, `invalid` says why.

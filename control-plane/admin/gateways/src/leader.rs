@@ -1,13 +1,13 @@
-//! Updates the references that the write of an API has left: those of too many routes, and of a route that was stored at the same
-//! time. Until then their rules respond 500.
+//! Updates the bindings that a write has left: those of too many routes, of a route that was stored at the same time as its API,
+//! and of routes that overlap a changed one.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall, paging};
 use tidegate_state::{StateReader, derived::DerivedIndex as _, query};
 use tokio::time::sleep;
 
-use crate::{index::RoutingIndex, references::Resolver};
+use crate::{binder::Binder, index::RoutingIndex, references::Resolver};
 
 const ACTOR: &str = "routes";
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -54,7 +54,9 @@ pub fn update_references(state: &dyn StateReader) -> Result<PreparedWrite, Admin
         };
         let outdated = resolver.outdated(|_| true)?;
         if !outdated.is_empty() {
-            return resolver.republish(&outdated);
+            let mut binder = Binder::new(resolver, &BTreeSet::new());
+            binder.republish(outdated)?;
+            return binder.finish();
         }
     }
     Ok(PreparedWrite::default())

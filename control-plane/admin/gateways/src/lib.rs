@@ -2,7 +2,7 @@
 //!
 //! Each belongs to the sharding tag with which its name begins, and only edges that name this tag get it. Neither is deployed:
 //! [`PublishRoutes`] derives the object for edges in the write that stores the document. A route's object also has the IDs of the
-//! APIs that its rules name, so it is published again when such an API comes or goes.
+//! APIs that its rules are bound to, so it is published again when an API or a consent comes or goes. Only a bound rule is protected.
 //!
 //! References may dangle, and [`routing_status`] reports them. A tag can have thousands of routes, so writes and status read one
 //! derived index instead of the documents.
@@ -13,7 +13,11 @@
     reason = "only a node uses this crate, and every failure is an `AdminError`"
 )]
 
+mod binder;
+mod binding;
+mod consents;
 mod index;
+mod keyless_ids;
 mod keys;
 mod kind;
 mod leader;

@@ -4,21 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_access::decode;
 use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, dry_run};
-use tidegate_model::{
-    ErrorCode, Violation,
-    gateway::{Gateway, KEYLESS_API_PREFIX, Route, check_resource_name},
-};
+use tidegate_model::{ErrorCode, gateway::Gateway};
 use tidegate_state::{
-    Collection as _, DocumentRecord, EnvironmentId, Op, StateReader, derived::DerivedIndex as _,
-    level, op::PutApi, query,
+    DocumentRecord, EnvironmentId, Op, StateReader, derived::DerivedIndex as _, query,
 };
 
 use crate::{
+    binder::Binder,
     index::{Reference, RoutingIndex, TagIndex},
-    protected_routes::is_protected,
-    protection::Protection,
+    keyless_ids,
     references::Resolver,
-    stored::{GATEWAYS, ROUTE_LOCKS, ROUTES, publish_op, tag_of},
+    stored::{GATEWAYS, ROUTES, publish_op, tag_of},
 };
 
 const GATEWAYS_PER_TAG: usize = 1_000;
@@ -34,6 +30,7 @@ impl WriteRule for PublishRoutes {
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
         let (state, prepared) = (write.state, &*write.prepared);
+        keyless_ids::check(state, prepared)?;
         for (environment, changes) in Changes::of(state, &prepared.ops)? {
             write
                 .records
@@ -76,7 +73,6 @@ impl<'a> Changes<'a> {
                     changes.of_kind(&op.kind).deleted.insert(op.id.as_str());
                 }
                 Op::PutApi(op) => {
-                    check_api_id(state, op)?;
                     let apis = &mut all.entry(&op.environment).or_default().apis;
                     apis.insert(op.record.name.clone());
                 }
@@ -136,23 +132,15 @@ impl<'a> Changes<'a> {
         };
         let mut references = index.references.by_key().keys();
         if self.apis.is_empty() {
-            self.publish_routes(resolver, &mut write)?;
+            write.append(self.publish_routes(resolver, BTreeSet::new())?);
         } else if !self.routes.stored.is_empty() || references.any(|it| self.concerns(it)) {
             let after = dry_run::after(state, prepared)?;
             let resolver = Resolver {
                 state: &after,
                 ..resolver
             };
-            self.publish_routes(resolver, &mut write)?;
-            let mut outdated = resolver.outdated(|it| self.concerns(it))?;
-            for id in self
-                .routes
-                .stored_ids()
-                .chain(self.routes.deleted.iter().copied())
-            {
-                outdated.remove(id);
-            }
-            write.append(resolver.republish(&outdated)?);
+            let outdated = resolver.outdated(|it| self.concerns(it))?;
+            write.append(self.publish_routes(resolver, outdated)?);
         }
         Ok(write)
     }
@@ -160,35 +148,14 @@ impl<'a> Changes<'a> {
     fn publish_routes(
         &self,
         resolver: Resolver<'_>,
-        write: &mut PreparedWrite,
-    ) -> Result<(), AdminError> {
-        let (environment, mut locks) = (resolver.environment, BTreeSet::new());
-        let mut protection = Protection::new(resolver, &self.routes.deleted);
+        outdated: BTreeSet<&str>,
+    ) -> Result<PreparedWrite, AdminError> {
+        let mut binder = Binder::new(resolver, &self.routes.deleted);
         for record in &self.routes.stored {
-            let route = Route::read(&decode(record)?).map_err(AdminError::Invalid)?;
-            if is_protected(&route) {
-                locks.insert(tag_of(&record.id));
-            }
-            let object = resolver.object(&record.id, route)?;
-            write
-                .ops
-                .push(publish_op(environment, ROUTES.kind, &record.id, &object).into());
-            protection.admit(&record.id, object)?;
+            binder.admit(record)?;
         }
-        for tag in locks {
-            let lock = ROUTE_LOCKS.get(resolver.state, environment, tag)?;
-            let revision = lock.map_or(0, |lock| lock.revision);
-            write
-                .preconditions
-                .push(ROUTE_LOCKS.precondition(environment, tag, revision));
-            let record = DocumentRecord {
-                id: tag.to_owned(),
-                name: tag.to_owned(),
-                ..DocumentRecord::default()
-            };
-            write.ops.push(ROUTE_LOCKS.put_op(environment, record));
-        }
-        Ok(())
+        binder.republish(outdated)?;
+        binder.finish()
     }
 }
 
@@ -222,21 +189,4 @@ impl DocumentChanges<'_> {
         }
         Ok(())
     }
-}
-
-/// An API with the ID of a gateway's keyless API would get its analytics and logs. Earlier releases allow any ID, so
-/// only those that a gateway can have are reserved.
-fn check_api_id(state: &dyn StateReader, put: &PutApi) -> Result<(), AdminError> {
-    let id = &put.record.id;
-    let name = id.strip_prefix(KEYLESS_API_PREFIX);
-    if name.is_some_and(|name| check_resource_name(tag_of(name), name).is_ok())
-        && query::feature_level(state)? >= level::GATEWAYS
-        && query::api(state, &put.environment, id)?.is_none()
-    {
-        let expected = format!(
-            "another form of ID than {KEYLESS_API_PREFIX}TAG.NAME, which is reserved for gateways"
-        );
-        return Err(Violation::new("id", id, expected).into());
-    }
-    Ok(())
 }

@@ -2,18 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup};
-use tidegate_model::gateway::{Route, RouteObject};
-use tidegate_state::{ApiId, Collection as _, EnvironmentId, StateReader, query};
+use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, derived::DerivedIndex as _, query};
 
 use crate::{
+    binding::Binding,
+    consents::Consents,
     index::{Reference, RoutingIndex},
-    stored::{ROUTES, object, publish_op},
+    stored::tag_of,
 };
-
-/// The routes that one write publishes again, and their bytes. No number of routes may make the write of an API too large.
-const ROUTES_PER_WRITE: usize = 200;
-const BYTES_PER_WRITE: usize = 512 * 1024;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Resolver<'a> {
@@ -25,21 +22,12 @@ pub(crate) struct Resolver<'a> {
 }
 
 impl<'a> Resolver<'a> {
-    /// Returns the object for a new version of the route `id`.
-    pub(crate) fn object(self, id: &str, route: Route) -> Result<RouteObject, AdminError> {
-        let (stored, mut apis) = (self.index.route(id), Vec::new());
-        for name in BTreeSet::from_iter(route.apis()) {
-            let known = stored.and_then(|it| it.object.apis.get(name));
-            apis.extend(self.resolve(name, known)?.map(|id| (name.to_owned(), id)));
-        }
-        Ok(RouteObject {
-            route,
-            apis: apis.into_iter().collect(),
-        })
-    }
-
     /// A reference keeps its API through a rename, so that another team cannot take the requests along with the old name.
-    fn resolve(self, name: &str, known: Option<&ApiId>) -> Result<Option<ApiId>, AdminError> {
+    pub(crate) fn resolve(
+        self,
+        name: &str,
+        known: Option<&ApiId>,
+    ) -> Result<Option<ApiId>, AdminError> {
         let deployed = |id: &ApiId| -> Result<Option<ApiId>, AdminError> {
             Ok(query::live(self.state, self.environment, "api", id)?.map(|_| id.clone()))
         };
@@ -50,7 +38,7 @@ impl<'a> Resolver<'a> {
         found.map_or(Ok(None), |api| deployed(&api.value.id))
     }
 
-    /// Returns the routes with a selected reference that no longer resolves as edges have it.
+    /// Returns the routes with a selected reference that now resolves differently, and those whose binding is not current.
     pub(crate) fn outdated(
         self,
         select: impl Fn(&Reference) -> bool,
@@ -63,31 +51,26 @@ impl<'a> Resolver<'a> {
                 outdated.extend(routes.iter().map(String::as_str));
             }
         }
+        if self.index.references.by_key().is_empty() {
+            return Ok(outdated);
+        }
+        let consents = Consents::of(self.state, self.environment)?;
+        for (id, entry) in self.index.tags.values().flat_map(|it| &it.routes) {
+            if !self.is_current(tag_of(id), &entry.binding, &consents) {
+                outdated.insert(id.as_str());
+            }
+        }
         Ok(outdated)
     }
 
-    /// Publishes as many of these routes again as fit into one write. The leader does the rest.
-    pub(crate) fn republish(self, ids: &BTreeSet<&str>) -> Result<PreparedWrite, AdminError> {
-        let (mut write, mut bytes) = (PreparedWrite::default(), 0);
-        let routes = ids
-            .iter()
-            .filter_map(|id| Some((*id, &self.index.route(id)?.version)));
-        for (id, version) in routes.take(ROUTES_PER_WRITE) {
-            let stored: RouteObject = object(self.state, &version.object_hash)?;
-            let op = publish_op(
-                self.environment,
-                ROUTES.kind,
-                id,
-                &self.object(id, stored.route)?,
-            );
-            bytes += op.object.len();
-            write.ops.push(op.into());
-            let unchanged = ROUTES.precondition(self.environment, id, version.document_revision);
-            write.preconditions.push(unchanged);
-            if bytes > BYTES_PER_WRITE {
-                break;
-            }
-        }
-        Ok(write)
+    /// Whether the consents and the earlier routes that decided a binding are unchanged.
+    fn is_current(self, tag: &str, binding: &Binding, consents: &Consents) -> bool {
+        binding.consents.iter().all(|(api, namespace, allowed)| {
+            consents.find(api, tag, namespace).is_some() == *allowed
+        }) && binding.earlier.iter().all(|(id, sequence)| {
+            self.index
+                .route(id)
+                .is_some_and(|it| it.binding.sequence == *sequence)
+        })
     }
 }

@@ -1,6 +1,5 @@
 //! Whether gateways and routes work as written. Nothing of it is stored: it follows from the state and the reports of edges.
 
-mod consents;
 mod edges;
 mod problems;
 mod report;

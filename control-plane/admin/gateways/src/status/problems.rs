@@ -2,11 +2,12 @@
 
 use tidegate_model::gateway::{Problem, Reason, Route, RouteObject, Rule, host_intersection};
 
-use super::{
+use super::edges::{FIRST_RELEASE, TagEdges};
+use crate::{
+    binding::is_suspended,
     consents::{ConsentingApi, Consents},
-    edges::{FIRST_RELEASE, TagEdges},
+    index::{RouteEntry, TagIndex, Version},
 };
-use crate::index::{RouteEntry, TagIndex, Version};
 
 const PROBLEMS_MAX: usize = 4;
 const MESSAGE_BYTES_MAX: usize = 512;
@@ -56,7 +57,10 @@ impl TagStatus<'_> {
                 Reason::InvalidRule,
                 in_rules(route, |rule| rule.invalid.clone()),
             ),
-            (Reason::ProtectedRequests, self.protected_requests(entry)),
+            (
+                Reason::ProtectedRequests,
+                in_rules(route, suspension).or_else(|| self.protected_requests(entry)),
+            ),
         ];
         self.with_edges(&entry.version, own)
     }
@@ -90,7 +94,7 @@ impl TagStatus<'_> {
 
     /// One message for both causes, so that the author of a route does not learn which APIs exist.
     fn missing_consent(&self, object: &RouteObject, rule: &Rule) -> Option<String> {
-        let name = rule.api.as_deref()?;
+        let name = rule.api.as_deref().filter(|_| !is_suspended(rule))?;
         self.consenting(object, name).is_none().then(|| {
             format!(
                 "no deployed API {name:?} has a route listener that allows the namespace {:?} of the cluster {:?}",
@@ -150,8 +154,8 @@ impl TagStatus<'_> {
     fn protected_requests(&self, entry: &RouteEntry) -> Option<String> {
         let route = &entry.object.route;
         let conflict = self.index.conflicts(entry).iter().find(|conflict| {
-            // As on edges, a rule protects nothing if its API denies the rule's own namespace.
-            conflict.protected_api.as_ref().is_none_or(|api| {
+            // As on edges, a rule protects nothing if it is not bound, or if its API denies the rule's own namespace.
+            conflict.protected_api.as_ref().is_some_and(|api| {
                 let allows =
                     |namespace: &str| self.consents.find(api, self.tag, namespace).is_some();
                 allows(&conflict.protected_namespace) && !allows(&route.namespace)
@@ -164,6 +168,11 @@ impl TagStatus<'_> {
             route.namespace
         ))
     }
+}
+
+fn suspension(rule: &Rule) -> Option<String> {
+    let message = "it is suspended, because it overlaps an earlier protected rule of another namespace without consent";
+    is_suspended(rule).then(|| message.to_owned())
 }
 
 /// Returns the first fault of any rule, after the label of that rule.

@@ -14,8 +14,9 @@ use tidegate_proto::{
 };
 use tidegate_state::derived::DerivedIndex as _;
 
-use super::{consents::Consents, edges::TagEdges, problems::TagStatus};
+use super::{edges::TagEdges, problems::TagStatus};
 use crate::{
+    consents::Consents,
     index::{RoutingIndex, TagIndex},
     rights,
     stored::tag_of,

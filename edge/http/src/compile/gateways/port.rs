@@ -1,6 +1,6 @@
 //! Selects the rule for a request on one port of a Gateway.
 //!
-//! A rule that names an API is *protected*: another namespace gets none of its requests without that API's consent, however
+//! A rule bound to an API is *protected*: another namespace gets none of its requests without that API's consent, however
 //! specific its match or its listener is.
 
 use std::{collections::HashMap, sync::Arc};
@@ -197,7 +197,8 @@ impl Listener {
 
 /// Whether a rule keeps its requests from other namespaces. It does so while its API is stopped, but not if that API denies it.
 fn protects(rule: &CompiledRule, apis: &CompiledSnapshot) -> bool {
-    rule.api != RuleApi::Keyless && consent(rule, &rule.route.namespace, apis) != Some(false)
+    matches!(rule.api, RuleApi::Named(_))
+        && consent(rule, &rule.route.namespace, apis) != Some(false)
 }
 
 /// Whether `namespace` may take requests of a protected rule.

@@ -31,7 +31,7 @@ pub(crate) enum RuleApi {
     /// That of its Gateway, because it names none.
     Keyless,
     Named(ApiId),
-    /// It names an API that does not exist.
+    /// It names an API that the control plane has not bound it to. It responds 500, and protects nothing.
     Unresolved,
 }
 

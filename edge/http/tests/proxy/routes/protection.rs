@@ -99,3 +99,19 @@ fn a_listener_takes_no_protected_request_under_its_own_api() {
     }
     assert_eq!(edge.winner("GET /posts", &[]), "blog");
 }
+
+#[test]
+fn a_rule_that_is_not_bound_neither_protects_nor_takes_requests() {
+    let edge = protecting_orders();
+    let rules = ["/blog", "/shop/orders/7"].map(|it| under("unknown", rule("blog", prefix(it))));
+    edge.put("eu.blog", &route("blog", json!(rules)));
+    edge.put(
+        "eu.news",
+        &route("news", json!([rule("news", prefix("/blog/news"))])),
+    );
+    let requests = ["GET /blog", "GET /blog/news", "GET /shop/orders/7"];
+    assert_eq!(
+        requests.map(|it| edge.winner(it, &[])),
+        ["500", "news", "orders"]
+    );
+}

@@ -64,8 +64,20 @@ pub(in crate::admin::tests) fn object(cluster: &Cluster, kind: &str, id: &str) -
         return Value::Null;
     };
     let hash = query::hash_of(&live.value.object_hash).unwrap();
-    assert_eq!(query::object_references(&cluster.state, &hash).unwrap(), 1);
+    // A deployment also refers to the object of an API.
+    let references = if kind == "api" { 2 } else { 1 };
+    assert_eq!(
+        query::object_references(&cluster.state, &hash).unwrap(),
+        references
+    );
     serde_json::from_slice(&query::object(&cluster.state, &hash).unwrap().unwrap()).unwrap()
+}
+
+/// Returns whether edges run a rule of the route `eu.NAMESPACE` under an API.
+pub(in crate::admin::tests) fn is_bound(cluster: &Cluster, namespace: &str, rule: usize) -> bool {
+    let published = object(cluster, "route", &format!("eu.{namespace}"));
+    let name = published["route"]["rules"][rule]["api"].as_str();
+    name.is_some_and(|name| published["apis"][name].is_string())
 }
 
 /// Returns an edge of `eu` that runs everything.

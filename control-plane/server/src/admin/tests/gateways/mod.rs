@@ -1,5 +1,6 @@
 //! Gateways and routes.
 
+mod bindings;
 pub(super) mod fixture;
 mod protection;
 mod references;

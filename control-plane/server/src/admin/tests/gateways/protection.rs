@@ -72,7 +72,7 @@ fn a_route_stays_editable_beside_one_that_its_api_has_allowed() {
         .deploy(
             ADMIN,
             &[
-                consenting("a", &["a", "b"]),
+                consenting("a", &["a", "b", "c"]),
                 own(),
                 route("b", "/pay/x", Some("b")),
             ],

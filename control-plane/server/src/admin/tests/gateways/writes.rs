@@ -178,19 +178,14 @@ fn nothing_of_it_is_stored_before_its_feature_level() {
 }
 
 #[test]
-fn no_api_takes_the_id_of_a_keyless_api() {
-    assert_rejected(
-        Cluster::new().draft(ADMIN, &[api("gateway:eu.main", "/a")]),
-        "reserved for gateways",
-    );
-    for (level, id) in [
-        (level::GATEWAYS, "gateway:orders"),
-        (level::GATEWAYS - 1, "gateway:eu.main"),
-    ] {
-        Cluster::at_level(level)
-            .draft(ADMIN, &[api(id, "/a")])
-            .unwrap();
-    }
+fn an_api_and_a_gateway_share_no_id() {
+    let both = [api("gateway:eu.main", "/a"), gateway("eu", "main", 80)];
+    assert_rejected(with_gateway().draft(ADMIN, &both[..1]), "another ID");
+    let mut cluster = Cluster::new();
+    assert_rejected(cluster.draft(ADMIN, &both), "another ID");
+    cluster.draft(ADMIN, &both[..1]).unwrap();
+    assert_rejected(cluster.draft(ADMIN, &both[1..]), "another name");
+    cluster.draft(ADMIN, &[gateway("eu", "other", 80)]).unwrap();
 }
 
 #[test]

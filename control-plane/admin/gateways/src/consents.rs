@@ -15,10 +15,10 @@ use tidegate_state::{
 use crate::stored::object_bytes;
 
 #[derive(Clone, Default)]
-pub(super) struct Consents(BTreeMap<String, ConsentingApi>);
+pub(crate) struct Consents(BTreeMap<String, ConsentingApi>);
 
 #[derive(Clone)]
-pub(super) struct ConsentingApi {
+pub(crate) struct ConsentingApi {
     listener: RouteListener,
     pub is_started: bool,
     pub object_hash: Bytes,
@@ -27,7 +27,7 @@ pub(super) struct ConsentingApi {
 
 impl Consents {
     /// Returns an API if it allows the routes of this namespace.
-    pub(super) fn find(&self, id: &ApiId, tag: &str, namespace: &str) -> Option<&ConsentingApi> {
+    pub(crate) fn find(&self, id: &ApiId, tag: &str, namespace: &str) -> Option<&ConsentingApi> {
         self.0
             .get(id.as_str())
             .filter(|api| api.listener.allows(tag, namespace))

@@ -1,0 +1,114 @@
+//! A rule is protected only while it is bound, and the first that is bound wins.
+
+use serde_json::{Value, json};
+use tidegate_control_admin_gateways::update_references;
+use tidegate_proto::admin::v1::ApplyRequest;
+
+use super::fixture::{consenting, edge, is_bound, problems, route, with_gateway};
+use crate::admin::tests::{
+    cluster::{ADMIN, Cluster},
+    rules::assert_rejected,
+};
+
+/// Returns a route under the API with the name of its namespace.
+fn own(team: &str, prefix: &str) -> Value {
+    route(team, prefix, Some(team))
+}
+
+/// Stores routes in order, while the APIs `a` and `b` allow every namespace.
+fn sharing(routes: &[Value]) -> Cluster {
+    let mut cluster = with_gateway();
+    allow(&mut cluster, "a", "*");
+    allow(&mut cluster, "b", "*");
+    for one in routes.chunks(1) {
+        cluster.draft("eu", one).unwrap();
+    }
+    cluster
+}
+
+fn allow(cluster: &mut Cluster, api: &str, namespace: &str) {
+    cluster
+        .deploy(ADMIN, &[consenting(api, &[namespace])])
+        .unwrap();
+}
+
+fn bound(cluster: &Cluster) -> [bool; 2] {
+    ["a", "b"].map(|team| is_bound(cluster, team, 0))
+}
+
+/// Does the leader's work, which must end.
+fn settle(cluster: &mut Cluster) {
+    for _ in 0..4 {
+        let write = update_references(&cluster.state).unwrap();
+        if write.ops.is_empty() {
+            return;
+        }
+        cluster.commit(ADMIN, write).unwrap();
+    }
+    panic!("the bindings keep changing");
+}
+
+#[test]
+fn a_dormant_rule_blocks_nothing_and_takes_nothing_later() {
+    for exists in [false, true] {
+        let mut cluster = with_gateway();
+        allow(&mut cluster, "a", "a");
+        if exists {
+            allow(&mut cluster, "b", "other");
+        }
+        for document in [own("b", "/pay/x"), route("c", "/pay/x/y", None)] {
+            cluster.draft("eu", &[document]).unwrap();
+        }
+        assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ApiNotPermitted"]);
+        cluster.draft("eu", &[own("a", "/pay")]).unwrap();
+        allow(&mut cluster, "b", "*");
+        assert_eq!(bound(&cluster), [true, false]);
+        cluster.draft("eu", &[own("a", "/moved")]).unwrap();
+        settle(&mut cluster);
+        assert_eq!(bound(&cluster), [true, true]);
+    }
+}
+
+#[test]
+fn a_withdrawal_suspends_only_the_later_rule_that_overlaps() {
+    let mut later = own("b", "/pay/x");
+    let apart = own("b", "/b")["spec"]["rules"][0].clone();
+    later["spec"]["rules"].as_array_mut().unwrap().push(apart);
+    // The route is the older one, but its overlap is not.
+    let mut cluster = sharing(&[own("b", "/b"), own("a", "/pay"), later.clone()]);
+    allow(&mut cluster, "a", "a");
+    assert_eq!(bound(&cluster), [true, false]);
+    assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ProtectedRequests"]);
+    later["spec"]["rules"][1]["name"] = "edited".into();
+    cluster.draft("eu", &[later]).unwrap();
+    settle(&mut cluster);
+    assert_eq!(bound(&cluster), [true, false]);
+    assert!(is_bound(&cluster, "b", 1));
+    allow(&mut cluster, "a", "*");
+    assert_eq!(bound(&cluster), [true, true]);
+}
+
+#[test]
+fn a_later_api_cannot_suspend_an_earlier_rule() {
+    let mut edited = own("a", "/pay");
+    edited["spec"]["rules"][0]["name"] = "edited".into();
+    let mut cluster = sharing(&[own("a", "/pay"), own("b", "/"), edited.clone()]);
+    edited["spec"]["rules"][0]["matches"] =
+        json!([{"path": {"prefix": "/pay"}}, {"path": {"prefix": "/more"}}]);
+    assert_rejected(cluster.draft("eu", &[edited]), "suspend the whole rule");
+    allow(&mut cluster, "b", "b");
+    settle(&mut cluster);
+    assert_eq!(bound(&cluster), [true, true]);
+}
+
+#[test]
+fn the_leader_suspends_a_rule_that_was_stored_during_the_withdrawal() {
+    let mut cluster = sharing(&[own("a", "/pay")]);
+    let (write, _) = cluster
+        .prepare("eu", &[own("b", "/pay/x")], ApplyRequest::default())
+        .unwrap();
+    allow(&mut cluster, "a", "a");
+    cluster.commit("eu", write).unwrap();
+    settle(&mut cluster);
+    assert_eq!(bound(&cluster), [true, false]);
+}
