@@ -12,7 +12,7 @@ use tidegate_model::{
 use crate::{
     addresses, ai, expressions, kafka_clusters,
     limits::VIOLATIONS_MAX,
-    messages, patterns, plan_selection, property_reads, routes, stores, unmatched, unresolved,
+    messages, patterns, plan_selection, property_reads, stores, unmatched, unresolved,
     unused::{self, UnusedParts},
 };
 
@@ -60,7 +60,6 @@ pub fn check(document: &Value, others: &[ListenerClaim]) -> Checked {
     if let Some(api) = api.as_ref().filter(|_| violations.is_empty()) {
         notices.extend(ineffective_settings(Kind::Api.manifest_kind(), document));
         unused::check_groups(api, &mut notices);
-        routes::check(api, document, &mut notices);
         addresses::check(api, &mut notices);
         property_reads::check(api, document, &mut notices);
     }

@@ -32,7 +32,6 @@ mod patterns;
 mod plan_selection;
 mod property_reads;
 mod revoked_ids;
-mod routes;
 mod stores;
 mod supported;
 #[cfg(test)]

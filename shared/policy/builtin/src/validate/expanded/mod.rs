@@ -14,6 +14,7 @@ mod overrides;
 mod plan_names;
 mod record_steps;
 mod renamings;
+mod routes;
 mod rules;
 mod steps;
 #[cfg(test)]

@@ -14,7 +14,7 @@ use super::{
     overrides::unchecked_methods,
     plan_names,
     record_steps::{self, RecordStep},
-    renamings,
+    renamings, routes,
     rules::{Rules, wrong_group},
     steps::{self, Owner, PlacedStep, SharedFlows},
     unnamed_callers,
@@ -54,6 +54,7 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         checked.own.warn(audience::in_step(placed));
         checked.own.warn(plan_names::in_step(api, placed));
         checked.own.warn(plan_names::in_flow(api, placed));
+        checked.own.warn(routes::in_step(api, placed));
         let reference = placed.step.shared_policy_group();
         match reference.and_then(|name| shared.groups.find(name)) {
             Some(group) => checked.shared.add_group(api, &mut rules, placed, group),
@@ -205,7 +206,8 @@ impl Verdict {
                 .notices
                 .into_iter()
                 .chain(missing_resources(api, &placed))
-                .chain(plan_names::in_step(api, &placed));
+                .chain(plan_names::in_step(api, &placed))
+                .chain(routes::in_step(api, &placed));
             self.warn(notices.map(|notice| moved(notice, &document, &reference.path)));
             is_protective |= found.is_protective;
         }
