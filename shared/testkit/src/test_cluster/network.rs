@@ -18,13 +18,17 @@ pub(super) const POD_NETWORK: Ipv4Addr = Ipv4Addr::new(10, 1, 0, 0);
 const CLUSTER_RANGE: &str = "10.0.0.0/15";
 
 pub(super) fn create() -> anyhow::Result<()> {
-    // kube-proxy translates the addresses of Services only after a route has been found for them.
+    // kube-proxy translates the addresses of Services only after a route has been found for them. A connection that comes
+    // before its rule is dropped, or its conntrack entry would keep a later one from the same port from being translated.
     sh(&format!(
         "ip link set lo up
          ip link add name node up type bridge
          ip address add {NODE_ADDRESS}/32 dev node
          ip route add {SERVICE_RANGE} dev node
          ip route add {LOAD_BALANCER_RANGE} dev node
+         nft add table ip untranslated
+         nft add chain ip untranslated output '{{ type filter hook output priority 10; }}'
+         nft add rule ip untranslated output ip daddr {LOAD_BALANCER_RANGE} drop
          echo 1 > /proc/sys/net/ipv4/ip_forward"
     ))
 }
