@@ -9,7 +9,7 @@ use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_model::{
     ErrorCode,
-    gateway::{Route, RouteObject, Rule},
+    gateway::{Route, RouteObject, Rule, overlaps},
 };
 use tidegate_state::{Collection as _, DocumentRecord, derived::DerivedIndex as _};
 
@@ -17,6 +17,7 @@ use crate::{
     binding::{Binding, BoundRoute, SUSPENDED, is_suspended},
     consents::Consents,
     index::RouteEntry,
+    plain_rules::{self, PlainRoute},
     protected_routes::{ProtectedRoutes, is_protected},
     protection::{Denials, Protection},
     references::Resolver,
@@ -155,7 +156,12 @@ impl<'a> Binder<'a> {
             }
             protection.binding.apis.insert(name.to_owned(), api);
         }
-        let denials = protection.check(&object, &self.foreign(&object.route));
+        let mut denials = protection.check(&object, &self.foreign(&object.route));
+        let (before, plain) = (
+            known.map(|it| it.binding),
+            self.foreign_plain(&object.route),
+        );
+        plain_rules::check(&mut protection, &object, before, &plain, &mut denials);
         for (index, rule) in object.route.rules.iter_mut().enumerate() {
             if denials.rules.contains(&index) {
                 rule.api = Some(SUSPENDED.to_owned());
@@ -194,6 +200,32 @@ impl<'a> Binder<'a> {
         others
     }
 
+    /// Returns the routes of other namespaces that overlap `route` and have a rule without an API, as the write has left them so far.
+    fn foreign_plain(&self, route: &Route) -> Vec<PlainRoute<'_>> {
+        let index = self.resolver.index;
+        let known = index
+            .tags
+            .get(&route.tag)
+            .into_iter()
+            .flat_map(|it| &it.routes);
+        known
+            .filter(|(id, _)| !self.replaced.contains(id.as_str()))
+            .map(|(id, entry)| (id, &entry.object.route))
+            .chain(self.written.iter().map(|(id, it)| (id, &it.0.route)))
+            .filter(|&(_, other)| {
+                other.tag == route.tag
+                    && other.namespace != route.namespace
+                    && other.rules.iter().any(|rule| rule.api.is_none())
+                    && !overlaps(other, route).is_empty()
+            })
+            .map(|(id, other)| PlainRoute {
+                id: id.as_str(),
+                revision: index.route(id).map_or(0, |it| it.version.document_revision),
+                route: other,
+            })
+            .collect()
+    }
+
     fn publish(&mut self, id: &str, object: &RouteObject) {
         let op = publish_op(self.resolver.environment, ROUTES.kind, id, object);
         self.bytes += op.object.len();
@@ -211,8 +243,8 @@ impl<'a> Binder<'a> {
             self.bytes += record.document.len();
             self.write.ops.push(ROUTE_LOCKS.put_op(environment, record));
             self.written_protected.set(id, Some(&object.route));
-            self.written.insert(id.to_owned(), (object, binding));
         }
+        self.written.insert(id.to_owned(), (object, binding));
     }
 }
 

@@ -29,6 +29,25 @@ pub(crate) struct Binding {
     pub consents: BTreeSet<(ApiId, String, bool)>,
     /// The `sequence` of each earlier route that it overlaps.
     pub earlier: BTreeMap<String, u64>,
+    /// The routes with an earlier rule without an API that precedes one of its rules, by ID.
+    pub plain: BTreeMap<String, EarlierPlain>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct EarlierPlain {
+    pub namespace: String,
+    /// The revision of the route's document.
+    pub revision: u64,
+    /// The overlaps that have consent. The others have suspended their rules.
+    pub allowed: Vec<PlainOverlap>,
+}
+
+/// A match without an API that already preceded a match when that became protected under `number`.
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct PlainOverlap {
+    pub number: u64,
+    pub protected: Match,
+    pub plain: Match,
 }
 
 /// The object of a route with its binding.

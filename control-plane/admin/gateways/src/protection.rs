@@ -1,6 +1,6 @@
 //! Keeps a rule with an API from taking the requests that a rule of another namespace protects. The first that is bound wins.
 //!
-//! Rules that are not bound need no check here: edges hold them back for each request.
+//! Later rules that are not bound need no check here: edges hold them back for each request.
 
 use std::collections::{BTreeMap, BTreeSet};
 

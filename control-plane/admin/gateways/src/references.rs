@@ -71,6 +71,10 @@ impl<'a> Resolver<'a> {
             self.index
                 .route(id)
                 .is_some_and(|it| it.binding.sequence == *sequence)
+        }) && binding.plain.iter().all(|(id, plain)| {
+            self.index
+                .route(id)
+                .is_some_and(|it| it.version.document_revision == plain.revision)
         })
     }
 }

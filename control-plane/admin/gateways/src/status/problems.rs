@@ -171,7 +171,8 @@ impl TagStatus<'_> {
 }
 
 fn suspension(rule: &Rule) -> Option<String> {
-    let message = "it is suspended, because it overlaps an earlier protected rule of another namespace without consent";
+    let message =
+        "it is suspended, because it overlaps an earlier rule of another namespace without consent";
     is_suspended(rule).then(|| message.to_owned())
 }
 

@@ -60,6 +60,7 @@ fn a_dormant_rule_blocks_nothing_and_takes_nothing_later() {
             cluster.draft("eu", &[document]).unwrap();
         }
         assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ApiNotPermitted"]);
+        cluster.draft("eu", &[route("c", "/", None)]).unwrap();
         cluster.draft("eu", &[own("a", "/pay")]).unwrap();
         allow(&mut cluster, "b", "*");
         assert_eq!(bound(&cluster), [true, false]);
@@ -111,4 +112,62 @@ fn the_leader_suspends_a_rule_that_was_stored_during_the_withdrawal() {
     cluster.commit("eu", write).unwrap();
     settle(&mut cluster);
     assert_eq!(bound(&cluster), [true, false]);
+}
+
+#[test]
+fn a_write_takes_no_requests_from_an_earlier_plain_rule() {
+    for prefix in ["/docs/a", "/docs", "a.test/"] {
+        let mut cluster = sharing(&[route("a", prefix, None)]);
+        allow(&mut cluster, "b", "b");
+        assert_rejected(
+            cluster.draft("eu", &[own("b", "/docs")]),
+            "PROTECTED_REQUESTS",
+        );
+        cluster.draft("eu", &[own("b", "a.test/docs/a/b")]).unwrap();
+    }
+}
+
+#[test]
+fn an_api_takes_no_requests_from_an_earlier_plain_rule() {
+    let mut cluster = with_gateway();
+    cluster
+        .draft("eu", &[route("a", "/docs/a", None), own("b", "/docs")])
+        .unwrap();
+    for (namespace, expected) in [("b", false), ("*", true), ("b", false)] {
+        let mut edited = route("a", "/docs/a", None);
+        edited["spec"]["rules"][0]["name"] = expected.to_string().into();
+        cluster.draft("eu", &[edited]).unwrap();
+        settle(&mut cluster);
+        allow(&mut cluster, "b", namespace);
+        assert_eq!(is_bound(&cluster, "b", 0), expected);
+    }
+    assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ProtectedRequests"]);
+    cluster.draft("eu", &[route("a", "/moved", None)]).unwrap();
+    settle(&mut cluster);
+    assert!(is_bound(&cluster, "b", 0));
+}
+
+#[test]
+fn a_rule_takes_no_plain_requests_by_changing_its_api() {
+    let mut cluster = sharing(&[route("c", "/docs/c", None), route("b", "/docs", Some("a"))]);
+    allow(&mut cluster, "b", "b");
+    cluster.draft("eu", &[own("b", "/docs")]).unwrap();
+    assert!(!is_bound(&cluster, "b", 0));
+}
+
+#[test]
+fn a_later_plain_rule_neither_suspends_nor_blocks_a_protected_one() {
+    for first in ["/other", "/docs/old"] {
+        let mut edited = own("b", "/docs");
+        let mut cluster = sharing(&[
+            route("a", first, None),
+            edited.clone(),
+            route("a", "/docs/a", None),
+        ]);
+        allow(&mut cluster, "b", "b");
+        edited["spec"]["rules"][0]["name"] = "edited".into();
+        cluster.draft("eu", &[edited]).unwrap();
+        settle(&mut cluster);
+        assert!(is_bound(&cluster, "b", 0));
+    }
 }

@@ -51,7 +51,7 @@ fn an_older_route_cannot_be_edited_to_take_them() {
     for (prefix, api) in [
         ("a.test/other", Some("b")),
         ("b.test/pay/x", Some("b")),
-        ("a.test/pay/x", None),
+        ("a.test/", None),
     ] {
         let mut cluster = teams();
         cluster.draft("eu", &[route("b", prefix, api)]).unwrap();
@@ -130,8 +130,8 @@ fn concurrent_writes_of_protected_routes_conflict() {
 fn an_unprotected_rule_is_reported_while_it_precedes_a_protected_one() {
     let mut cluster = teams();
     for (document, is_reported) in [
-        (route("b", "/pay/x", None), false),
-        (route("a", "/pay", Some("a")), true),
+        (route("a", "/pay", Some("a")), false),
+        (route("b", "/pay/x", None), true),
         (route("b", "/", None), false),
         (route("b", "/pay/y", None), true),
         (route("a", "/moved", Some("a")), false),
