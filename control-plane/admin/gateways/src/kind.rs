@@ -11,16 +11,16 @@ use tidegate_control_admin_core::{
     },
 };
 use tidegate_model::{
-    Violation,
+    Notice, Violation,
     access::Action,
     document::PlainKind,
     gateway::{GATEWAY, Gateway, ROUTE, Route, check_resource_name},
 };
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{Collection as _, DocumentRecord, ReadError, level};
+use tidegate_state::{Collection as _, DocumentRecord, ReadError, StateReader, level};
 
 use crate::{
-    keys, rights,
+    keys, notices, rights,
     status::resource_status,
     stored::{GATEWAYS, tag_of},
 };
@@ -73,6 +73,17 @@ impl PlainHooks for RoutingKind {
         keys::seal(request, before, &mut gateway)?;
         set_fields(document, &gateway);
         Ok(())
+    }
+
+    fn notices(
+        &self,
+        _state: &dyn StateReader,
+        document: &Value,
+    ) -> Result<Vec<Notice>, AdminError> {
+        Ok(match self {
+            Self::Gateway => Vec::new(),
+            Self::Route => notices::literal_asterisks(&Route::read(document).unwrap_or_default()),
+        })
     }
 
     fn view(

@@ -21,6 +21,7 @@ mod keyless_ids;
 mod keys;
 mod kind;
 mod leader;
+mod notices;
 mod plain_rules;
 mod protected_routes;
 mod protection;

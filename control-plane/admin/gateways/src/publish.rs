@@ -12,7 +12,7 @@ use tidegate_state::{
 use crate::{
     binder::Binder,
     index::{Reference, RoutingIndex, TagIndex},
-    keyless_ids,
+    keyless_ids, notices,
     references::Resolver,
     stored::{GATEWAYS, ROUTES, publish_op, tag_of},
 };
@@ -29,6 +29,7 @@ impl WriteRule for PublishRoutes {
     }
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        notices::report_renames(write)?;
         let (state, prepared) = (write.state, &*write.prepared);
         keyless_ids::check(state, prepared)?;
         for (environment, changes) in Changes::of(state, &prepared.ops)? {

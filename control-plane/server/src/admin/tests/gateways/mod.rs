@@ -2,6 +2,7 @@
 
 mod bindings;
 pub(super) mod fixture;
+mod notices;
 mod protection;
 mod references;
 mod status;
