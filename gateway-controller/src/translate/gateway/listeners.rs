@@ -113,7 +113,7 @@ impl PortBuilder<'_> {
             return Err(Reason::UnsupportedProtocol.because("the protocol must be HTTP or HTTPS"));
         };
         // This comes first, so that the Service does not change while a CA is missing.
-        self.open(listener.spec.port, protocol)?;
+        self.open(owner, listener.spec.port, protocol)?;
         let client_validation = match protocol {
             PortProtocol::Http => None,
             PortProtocol::Https => self.client_validation(listener)?,
@@ -155,7 +155,7 @@ impl PortBuilder<'_> {
         require_valid(&alone.violations())
     }
 
-    fn open(&mut self, port: u16, protocol: PortProtocol) -> Result<(), Cause> {
+    fn open(&mut self, owner: &Key, port: u16, protocol: PortProtocol) -> Result<(), Cause> {
         let Some(allocator) = &mut self.allocator else {
             return Ok(());
         };
@@ -164,6 +164,13 @@ impl PortBuilder<'_> {
         }
         if self.ports.len() >= PORTS_MAX {
             let message = format!("a Gateway can have at most {PORTS_MAX} ports");
+            return Err(Reason::PortUnavailable.because(message));
+        }
+        if owner.namespace != self.gateway.namespace && !allocator.count_added(&owner.namespace) {
+            let message = format!(
+                "this namespace has reached its limit of added ports ({}); use a port of the Gateway",
+                allocator.namespace_limit
+            );
             return Err(Reason::PortUnavailable.because(message));
         }
         let bound_port =

@@ -7,11 +7,17 @@ use std::{
 
 use crate::objects::service::Service;
 
+/// The most ports that the ListenerSets of a namespace can add to the Gateways of others.
+const NAMESPACE_PORTS_MAX: usize = 16;
+
 pub(super) struct PortAllocator {
     /// Bound ports by the name of the Service and the public port.
     assigned: BTreeMap<(String, u16), u16>,
     taken: BTreeSet<u16>,
     candidates: RangeInclusive<u16>,
+    /// How many ports each namespace has asked to add to the Gateways of others.
+    added: BTreeMap<String, usize>,
+    pub(super) namespace_limit: usize,
 }
 
 impl PortAllocator {
@@ -35,8 +41,17 @@ impl PortAllocator {
         Self {
             assigned,
             taken,
+            added: BTreeMap::new(),
+            namespace_limit: (range.len() / 4).clamp(1, NAMESPACE_PORTS_MAX),
             candidates: range,
         }
+    }
+
+    /// Counts a port that a namespace adds to the Gateway of another. Returns whether it is within the limit.
+    pub(super) fn count_added(&mut self, namespace: &str) -> bool {
+        let count = self.added.entry(namespace.to_owned()).or_default();
+        *count += 1;
+        *count <= self.namespace_limit
     }
 
     /// Returns the port that the Service already targets, or else the lowest free one.

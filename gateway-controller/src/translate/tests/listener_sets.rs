@@ -70,6 +70,25 @@ fn the_gateway_and_older_sets_win_conflicts() {
 }
 
 #[test]
+fn the_sets_of_a_namespace_cannot_use_up_the_ports() {
+    let mut f = Fixture::new();
+    f.gateway(HTTP, ALL);
+    for (name, port, expected) in [
+        ("team/a", 81, "True"),
+        ("team/b", 82, "True"),
+        ("team/c", 83, "False/PortUnavailable"),
+        ("team/d", 80, "True"),
+        ("web/a", 84, "True"),
+    ] {
+        let name = format!("ListenerSet {name}");
+        let listener = format!("port: {port}, protocol: HTTP, hostname: team.test");
+        f.spec(&name, &set(&listener));
+        f.reconcile();
+        f.check(&name, "/listeners/0", &format!("Accepted={expected}"));
+    }
+}
+
+#[test]
 fn a_set_cannot_use_the_secrets_of_its_gateway() {
     let mut f = Fixture::new();
     f.gateway(HTTP, ALL);
