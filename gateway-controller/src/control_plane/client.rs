@@ -16,10 +16,11 @@ use tidegate_proto::admin::v1::{
     api_service_client::ApiServiceClient, gateway_service_client::GatewayServiceClient,
     resource_service_client::ResourceServiceClient,
 };
+use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status, metadata::AsciiMetadataValue, transport::Channel};
 
 use super::error::ControlError;
-use crate::sync::{Differ, Id, Kind, Manifest, Stored, Write, fail_closed};
+use crate::sync::{Differ, Id, Kind, Manifest, Stored, Write, fallbacks};
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 const PAGE_SIZE: u32 = 200;
@@ -110,16 +111,39 @@ impl Client {
     ) -> Result<(), ControlError> {
         match write {
             Write::Apply(batch) => self.apply(batch, differ).await,
-            Write::Delete(id) => self.delete(id).await.map(|()| differ.deleted(id)),
-            Write::FailClosed(id) => {
-                let mut route = self.route(id).await?;
-                if fail_closed(&mut route) {
-                    self.apply(&[Manifest::route(&id.name, &route)], differ)
-                        .await?;
-                }
-                Ok(())
+            Write::Delete(id) => {
+                differ.deleting(id, Instant::now());
+                self.delete(id).await.map(|()| differ.deleted(id))
+            }
+            Write::FailClosed(id, desired) => self.fail_closed(id, desired, differ).await,
+        }
+    }
+
+    /// Stores the first fallback that the control plane accepts.
+    async fn fail_closed(
+        &self,
+        id: &Id,
+        desired: &Route,
+        differ: &mut Differ,
+    ) -> Result<(), ControlError> {
+        let stored = if differ.is_own(id) {
+            self.route(id).await?
+        } else {
+            None
+        };
+        let mut result = Ok(());
+        for route in fallbacks(desired, stored.as_ref()) {
+            if stored.as_ref() == Some(&route) {
+                return Ok(());
+            }
+            result = self
+                .apply(&[Manifest::route(&id.name, &route)], differ)
+                .await;
+            if !matches!(result, Err(ControlError::Rejected(_))) {
+                break;
             }
         }
+        result
     }
 
     async fn apply(&self, batch: &[Manifest], differ: &mut Differ) -> Result<(), ControlError> {
@@ -162,17 +186,22 @@ impl Client {
         }
     }
 
-    async fn route(&self, id: &Id) -> Result<Route, ControlError> {
+    async fn route(&self, id: &Id) -> Result<Option<Route>, ControlError> {
         let request = self.scope.request(GetResourceRequest {
             environment: self.scope.environment.clone(),
             kind: id.kind.plain().name().to_owned(),
             resource: id.name.clone(),
         })?;
-        let resource = call(self.resources().get_resource(request)).await?;
-        Route::read(&document(&resource)?).map_err(|violations| {
-            let causes = Vec::from_iter(violations.iter().map(ToString::to_string));
-            ControlError::Rejected(causes.join("; "))
-        })
+        let resource = match call(self.resources().get_resource(request)).await {
+            Err(status) if status.code() == Code::NotFound => return Ok(None),
+            result => result?,
+        };
+        Route::read(&document(&resource)?)
+            .map(Some)
+            .map_err(|violations| {
+                let causes = Vec::from_iter(violations.iter().map(ToString::to_string));
+                ControlError::Rejected(causes.join("; "))
+            })
     }
 
     fn resources(&self) -> ResourceServiceClient<Channel> {

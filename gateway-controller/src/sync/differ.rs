@@ -14,21 +14,14 @@ use tokio::time::Instant;
 use super::{
     manifest::{Id, Kind, Manifest, Stored},
     report::{Report, problem},
+    write::{Write, first_batch},
 };
 
-const BATCH_MANIFESTS: usize = 200;
-const BATCH_BYTES: usize = 1 << 20;
+/// How long the owner of a protected route has to recreate it.
+const RECREATION_TIME: Duration = Duration::from_secs(120);
 /// Each deletion is a call, for which new routes wait.
 const ROUND_DELETIONS: usize = 16;
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));
-
-/// One transaction in the control plane.
-pub(crate) enum Write {
-    Apply(Vec<Manifest>),
-    Delete(Id),
-    /// Replaces a stored route with its [`fail_closed`](super::fail_closed) version.
-    FailClosed(Id),
-}
 
 /// A change that is not stored yet.
 struct Change {
@@ -108,7 +101,7 @@ impl Differ {
         }
     }
 
-    fn is_own(&self, id: &Id) -> bool {
+    pub(crate) fn is_own(&self, id: &Id) -> bool {
         self.stored.get(id).is_some_and(|stored| stored.is_own)
     }
 
@@ -162,6 +155,9 @@ impl Differ {
         }
         if is_last {
             writes.extend(deletions(Kind::Route).take(ROUND_DELETIONS));
+        }
+        // A deletion can delay the retries.
+        if is_last && deletions(Kind::Route).next().is_none() {
             writes.extend(self.retry(now));
         }
         writes
@@ -187,9 +183,28 @@ impl Differ {
             etag,
             is_own: true,
             bound_ports: manifest.bound_ports.clone(),
+            protected_namespace: manifest.protected_namespace(),
             write: self.writes,
         };
         self.stored.insert(manifest.id.clone(), stored);
+    }
+
+    /// Before a protected route is deleted, delays the rejected routes that could take its requests.
+    pub(crate) fn deleting(&mut self, id: &Id, now: Instant) {
+        let stored = self.stored.get(id);
+        let Some(owner) = stored.and_then(|it| it.protected_namespace.as_ref()) else {
+            return;
+        };
+        for change in self.changes.values_mut() {
+            if let Some((_, due)) = &mut change.rejection
+                && let Some(manifest) = &change.manifest
+                && manifest
+                    .protected_namespace()
+                    .is_some_and(|it| it != *owner)
+            {
+                *due = now + RECREATION_TIME;
+            }
+        }
     }
 
     pub(crate) fn deleted(&mut self, id: &Id) {
@@ -222,16 +237,18 @@ impl Differ {
                 return vec![Write::Apply(batch), Write::Apply(second)];
             }
             Write::Apply(mut batch) => {
-                if let Some(Manifest { id, has_api, .. }) = batch.pop() {
+                if let Some(Manifest { id, protected, .. }) = batch.pop() {
                     self.postpone(&id, message, now);
-                    if has_api && self.is_own(&id) {
-                        return vec![Write::FailClosed(id)];
+                    if let Some(route) = protected
+                        && self.stored.get(&id).is_none_or(|it| it.is_own)
+                    {
+                        return vec![Write::FailClosed(id, route)];
                     }
                 }
             }
             Write::Delete(id) => self.postpone(&id, message, now),
-            Write::FailClosed(id) => {
-                tracing::error!(name = %id.name, error = message, "cannot disable the unprotected rules of a rejected route");
+            Write::FailClosed(id, _) => {
+                tracing::error!(name = %id.name, error = message, "cannot store a fallback for a rejected route");
             }
         }
         Vec::new()
@@ -330,17 +347,4 @@ impl Differ {
         self.released_ports
             .extend(stored.bound_ports.iter().map(|port| (*port, self.writes)));
     }
-}
-
-/// Returns the first manifests that fit in one call, and at least one.
-fn first_batch(manifests: &[&Manifest]) -> Vec<Manifest> {
-    let (mut batch, mut bytes) = (Vec::new(), 0);
-    for &manifest in manifests.iter().take(BATCH_MANIFESTS) {
-        bytes += manifest.json.len();
-        if bytes > BATCH_BYTES && !batch.is_empty() {
-            break;
-        }
-        batch.push(manifest.clone());
-    }
-    batch
 }

@@ -1,5 +1,7 @@
 //! Encoded manifests, and what is remembered of stored ones.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -49,7 +51,8 @@ pub(crate) struct Manifest {
     pub(super) digest: blake3::Hash,
     pub(super) rank: Rank,
     pub(super) bound_ports: Vec<u16>,
-    pub(super) has_api: bool,
+    /// The route, if it names an API.
+    pub(super) protected: Option<Arc<Route>>,
 }
 
 impl Manifest {
@@ -63,9 +66,14 @@ impl Manifest {
     pub(crate) fn route(name: &str, route: &Route) -> Self {
         Self {
             rank: route.rank.clone(),
-            has_api: route.apis().next().is_some(),
+            protected: route.apis().next().map(|_| Arc::new(route.clone())),
             ..Self::new(Kind::Route.id(name), route)
         }
+    }
+
+    /// Returns the namespace of a route that names an API.
+    pub(super) fn protected_namespace(&self) -> Option<String> {
+        self.protected.as_ref().map(|it| it.namespace.clone())
     }
 
     fn new(id: Id, spec: &impl Serialize) -> Self {
@@ -82,7 +90,7 @@ impl Manifest {
             json,
             rank: Rank::default(),
             bound_ports: Vec::new(),
-            has_api: false,
+            protected: None,
         }
     }
 }
@@ -94,6 +102,7 @@ pub(crate) struct Stored {
     pub(super) etag: String,
     pub(super) is_own: bool,
     pub(super) bound_ports: Vec<u16>,
+    pub(super) protected_namespace: Option<String>,
     /// The number of the write that stored it, or of the list that found it.
     pub(super) write: u64,
 }
@@ -105,26 +114,16 @@ impl Stored {
             Kind::Gateway => Gateway::read(document).map(|it| Manifest::gateway(&id.name, &it)),
             Kind::Route => Route::read(document).map(|it| Manifest::route(&id.name, &it)),
         };
-        let (digest, ports) = manifest.ok().map(|it| (it.digest, it.bound_ports)).unzip();
+        let manifest = manifest.ok();
+        let protected_namespace = manifest.as_ref().and_then(Manifest::protected_namespace);
+        let (digest, ports) = manifest.map(|it| (it.digest, it.bound_ports)).unzip();
         Self {
             digest,
             etag,
             is_own: managed_by(document) == Some(manager),
             bound_ports: ports.unwrap_or_default(),
+            protected_namespace,
             write: 0,
         }
     }
-}
-
-/// Makes the rules without an API respond 500, since a rejected update may have been meant to protect them. Returns
-/// whether that changed the route.
-pub(crate) fn fail_closed(route: &mut Route) -> bool {
-    let mut is_changed = false;
-    for rule in &mut route.rules {
-        if rule.api.is_none() && rule.invalid.is_none() {
-            rule.invalid = Some("an update of the route that names an API was rejected".to_owned());
-            is_changed = true;
-        }
-    }
-    is_changed
 }

@@ -1,13 +1,17 @@
 //! What the control plane has, what it should have, and the writes between the two. No I/O, and no clock.
 
 mod differ;
+mod fallback;
 mod manifest;
 mod report;
 #[cfg(test)]
 mod tests;
+mod write;
 
 pub(crate) use self::{
-    differ::{Differ, Write},
-    manifest::{Id, Kind, Manifest, Stored, fail_closed},
+    differ::Differ,
+    fallback::fallbacks,
+    manifest::{Id, Kind, Manifest, Stored},
     report::problem,
+    write::Write,
 };
