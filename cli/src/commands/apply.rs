@@ -14,7 +14,7 @@ use super::{
     deployments::{self, TargetKind},
     idempotency::idempotency_key,
     impact::{self, Shown},
-    rollouts, sources,
+    rollouts, routing_wait, sources,
     wait::{Target, wait_after_rollout, wait_for_rollout},
 };
 use crate::{
@@ -63,7 +63,13 @@ pub(super) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
         output::note(&next);
     }
     if args.wait.is_enabled() {
-        return wait_for_all(global, &response, args.wait.min_edges).await;
+        wait_for_all(global, &response, args.wait.min_edges).await?;
+        return Box::pin(routing_wait::wait(
+            global,
+            &response.results,
+            args.wait.min_edges,
+        ))
+        .await;
     }
     for result in &response.results {
         if result

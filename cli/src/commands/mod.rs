@@ -59,6 +59,7 @@ mod roles;
 mod rollouts;
 mod routes;
 mod routing_status;
+mod routing_wait;
 mod schema;
 mod score;
 mod setup_job;

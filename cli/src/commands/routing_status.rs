@@ -8,9 +8,12 @@ use tidegate_proto::admin::v1::{
     GetRoutingStatusRequest, GetRoutingStatusResponse, RoutingProblem,
     gateway_service_client::GatewayServiceClient,
 };
-use tonic::{Code, Status};
+use tonic::Status;
 
-use super::apis::MESSAGE_BYTES_MAX;
+use super::{
+    apis::MESSAGE_BYTES_MAX,
+    routes::{GATEWAY_KIND, ROUTE_KIND},
+};
 use crate::{
     args::{Format, Global},
     connection,
@@ -28,30 +31,76 @@ const COLUMNS: &[Column] = &[
     column("REASON", "message"),
 ];
 
-/// Returns `None` if the caller sees no gateway or route, or the node is too old to have any. A failed call is a warning.
-pub(super) async fn read(global: &Global) -> Result<Option<GetRoutingStatusResponse>, Failure> {
+/// Returns the status of a tag, or of all if it is empty.
+pub(super) async fn of_tag(
+    global: &Global,
+    tag: &str,
+) -> Result<GetRoutingStatusResponse, Failure> {
     let mut client = GatewayServiceClient::new(connection::connect(global).await?)
         .max_decoding_message_size(MESSAGE_BYTES_MAX);
     let request = GetRoutingStatusRequest {
         environment: global.environment.clone(),
-        tag: String::new(),
+        tag: tag.to_owned(),
     };
     let response = tokio::time::timeout(TIMEOUT, client.get_routing_status(request)).await;
-    match response
-        .unwrap_or_else(|_| Err(Status::unavailable("the node has not responded in time")))
-    {
-        Ok(status) => Ok(Some(status.into_inner()).filter(|it| it.gateways > 0 || it.routes > 0)),
-        Err(error) if matches!(error.code(), Code::PermissionDenied | Code::Unimplemented) => {
-            Ok(None)
-        }
-        Err(error) => {
-            let failure = Failure::from(error);
+    let response =
+        response.map_err(|_elapsed| Status::unavailable("the node has not responded in time"))?;
+    Ok(response?.into_inner())
+}
+
+/// Returns `None` if the caller sees no gateway or route, or the node is too old to have any. A failed call is a warning.
+pub(super) async fn read(global: &Global) -> Option<GetRoutingStatusResponse> {
+    match of_tag(global, "").await {
+        Ok(status) => Some(status).filter(|it| it.gateways > 0 || it.routes > 0),
+        Err(failure) if failure.is_denied() || failure.is_unsupported() => None,
+        Err(failure) => {
             output::note(&format!(
                 "warning: the health of routes is unknown: {failure}"
             ));
-            Ok(None)
+            None
         }
     }
+}
+
+/// Prints the health of the gateway and the route with this name. Returns whether the caller sees either.
+pub(super) async fn print_named(global: &Global, name: &str) -> Result<bool, Failure> {
+    let Some((tag, _)) = name.split_once('.') else {
+        return Ok(false);
+    };
+    let mut rows = Vec::new();
+    for kind in [&GATEWAY_KIND, &ROUTE_KIND] {
+        match kind.client.get(global, name.to_owned()).await {
+            Ok(_) => {}
+            Err(failure) if failure.is_transient() => return Err(failure),
+            Err(_) => continue,
+        }
+        let status = of_tag(global, tag).await?;
+        let problems = Vec::from_iter(
+            status
+                .problems
+                .iter()
+                .filter(|it| concerns(it, kind.name, name)),
+        );
+        let name = format!("{}/{name}", kind.name);
+        if problems.is_empty() || matches!(global.output, Format::Json | Format::Yaml) {
+            rows.push(entry(&name, &problems));
+        } else {
+            rows.extend(
+                problems
+                    .iter()
+                    .map(|it| output::merge(reason(it), json!({"name": name}))),
+            );
+        }
+    }
+    if rows.is_empty() {
+        return Ok(false);
+    }
+    output::list(global.output, COLUMNS, rows).map(|()| true)
+}
+
+/// Returns whether a problem of a tag applies to this resource of the tag.
+pub(super) fn concerns(problem: &RoutingProblem, kind: &str, name: &str) -> bool {
+    problem.kind.is_empty() || (problem.kind.eq_ignore_ascii_case(kind) && problem.name == name)
 }
 
 /// Prints the totals, and a row for each problem.
@@ -73,17 +122,21 @@ pub(super) fn render(status: &GetRoutingStatusResponse) -> Vec<Value> {
     for problem in &status.problems {
         by_name.entry(name(problem)).or_default().push(problem);
     }
-    let entries = by_name.iter().map(|(name, problems)| {
-        json!({
-            "name": name,
-            "health": health(problems),
-            "reasons": Vec::from_iter(problems.iter().copied().map(reason)),
-            "clusters": [],
-            "incomplete": false,
-            "id": name,
-        })
-    });
-    entries.collect()
+    by_name
+        .iter()
+        .map(|(name, problems)| entry(name, problems))
+        .collect()
+}
+
+fn entry(name: &str, problems: &[&RoutingProblem]) -> Value {
+    json!({
+        "name": name,
+        "health": health(problems),
+        "reasons": Vec::from_iter(problems.iter().copied().map(reason)),
+        "clusters": [],
+        "incomplete": false,
+        "id": name,
+    })
 }
 
 fn totals(status: &GetRoutingStatusResponse) -> String {
@@ -102,7 +155,7 @@ fn totals(status: &GetRoutingStatusResponse) -> String {
     )
 }
 
-fn name(problem: &RoutingProblem) -> String {
+pub(super) fn name(problem: &RoutingProblem) -> String {
     match problem.kind.as_str() {
         "" => format!("tag/{}", problem.tag),
         kind => format!("{kind}/{}", problem.name),
@@ -110,6 +163,9 @@ fn name(problem: &RoutingProblem) -> String {
 }
 
 fn health(problems: &[&RoutingProblem]) -> &'static str {
+    if problems.is_empty() {
+        return "healthy";
+    }
     let is_down = problems
         .iter()
         .any(|it| Reason::parse(&it.reason) == Reason::NoEdges);
@@ -155,5 +211,6 @@ mod tests {
         assert_eq!(entries[0]["reasons"][1]["cause"], "InvalidRule");
         assert_eq!(entries[1]["name"], "tag/eu");
         assert_eq!(entries[1]["health"], "down");
+        assert_eq!(entry("route/eu.blog", &[])["health"], "healthy");
     }
 }

@@ -41,16 +41,23 @@ const CLUSTER_COLUMNS: &[Column] = &[
     column("CLUSTER ID", "clusterId"),
 ];
 
-/// Prints the health of one API or of all, worst first. Gateways and routes follow all APIs.
+/// Prints the health of one API, gateway or route, or of all, worst first. Gateways and routes follow all APIs.
 pub(super) async fn run(global: &Global, api: Option<String>) -> Result<(), Failure> {
     let ids = match api {
-        Some(api) => vec![apis::find(global, &api).await?.id],
+        Some(name) => match apis::find(global, &name).await {
+            Ok(api) => vec![api.id],
+            Err(failure) if failure.is_transient() => return Err(failure),
+            Err(failure) => {
+                let exists = Box::pin(routing_status::print_named(global, &name)).await?;
+                return if exists { Ok(()) } else { Err(failure) };
+            }
+        },
         None => Vec::new(),
     };
     let mut apis = list(global, &ids).await?;
     apis.sort_by_cached_key(|api| (rank(api.health()), api.name.to_lowercase()));
     let routing = if ids.is_empty() {
-        routing_status::read(global).await?
+        routing_status::read(global).await
     } else {
         None
     };

@@ -1,0 +1,140 @@
+//! `apply --wait` for gateways and routes.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use tidegate_model::gateway::{GATEWAY, ROUTE, Reason};
+use tidegate_proto::admin::v1::{ApplyResult, GetRoutingStatusResponse, apply_result::Outcome};
+
+use super::routing_status::{concerns, name, of_tag};
+use crate::{args::Global, failure::Failure, output};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Waits until the edges run the applied gateways and routes.
+///
+/// Fails if one has a problem, on timeout, and with fewer than `min_edges` edges for a tag.
+pub(super) async fn wait(
+    global: &Global,
+    results: &[ApplyResult],
+    min_edges: Option<usize>,
+) -> Result<(), Failure> {
+    let mut by_tag: BTreeMap<&str, Vec<&ApplyResult>> = BTreeMap::new();
+    for result in results {
+        if [GATEWAY.manifest_kind(), ROUTE.manifest_kind()].contains(&result.kind.as_str())
+            && result.outcome() != Outcome::Deleted
+            && let Some((tag, _)) = result.id.split_once('.')
+        {
+            by_tag.entry(tag).or_default().push(result);
+        }
+    }
+    for (tag, applied) in by_tag {
+        let status = poll(global, tag, &applied).await?;
+        output::note(&summary(tag, &status, min_edges)?);
+    }
+    Ok(())
+}
+
+/// Returns the status of the applied resources once none is pending, or at the timeout.
+async fn poll(
+    global: &Global,
+    tag: &str,
+    applied: &[&ApplyResult],
+) -> Result<GetRoutingStatusResponse, Failure> {
+    let start = Instant::now();
+    loop {
+        let result = of_tag(global, tag).await.map(|it| restrict(it, applied));
+        let is_pending = match &result {
+            Ok(status) => status
+                .problems
+                .iter()
+                .any(|it| Reason::parse(&it.reason) == Reason::Pending),
+            Err(failure) => failure.is_transient(),
+        };
+        if !is_pending || start.elapsed() >= global.timeout {
+            return result;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+fn restrict(
+    mut status: GetRoutingStatusResponse,
+    applied: &[&ApplyResult],
+) -> GetRoutingStatusResponse {
+    status
+        .problems
+        .retain(|problem| applied.iter().any(|it| concerns(problem, &it.kind, &it.id)));
+    status
+}
+
+/// As for an API, a lack of edges is only a warning without `min_edges`.
+fn summary(
+    tag: &str,
+    status: &GetRoutingStatusResponse,
+    min_edges: Option<usize>,
+) -> Result<String, Failure> {
+    let subject = format!("the applied gateways and routes of the tag {tag}");
+    let problems: Vec<_> = status
+        .problems
+        .iter()
+        .filter(|it| Reason::parse(&it.reason) != Reason::NoEdges)
+        .map(|it| format!("\n  {}: {}", name(it), output::printable(&it.message)))
+        .collect();
+    if !problems.is_empty() {
+        return Err(Failure::failed(format!(
+            "{subject} are stored, but not all are programmed:{}",
+            problems.concat()
+        )));
+    }
+    let count = status.edges as usize;
+    let edges = if count == 1 { "edge" } else { "edges" };
+    let text = format!("{subject} are active on {count} {edges}");
+    match min_edges {
+        Some(min) if count < min => {
+            Err(Failure::failed(format!("{text}, but --min-edges is {min}")))
+        }
+        _ if count == 0 => Ok(format!("warning: {text}")),
+        _ => Ok(text),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tidegate_proto::admin::v1::RoutingProblem;
+
+    use super::*;
+
+    #[test]
+    fn only_the_problems_of_applied_resources_fail_the_wait() {
+        let applied = ApplyResult {
+            kind: GATEWAY.manifest_kind().to_owned(),
+            id: "eu.main".to_owned(),
+            ..ApplyResult::default()
+        };
+        for (kind, id, reason, min_edges, is_ok) in [
+            ("gateway", "eu.main", "EdgeRejected", None, false),
+            ("gateway", "eu.main", "Pending", None, false),
+            ("gateway", "eu.other", "EdgeRejected", None, true),
+            ("route", "eu.main", "NoParent", None, true),
+            ("", "", "EdgeOutdated", None, false),
+            ("", "", "NoEdges", None, true),
+            ("", "", "NoEdges", Some(1), false),
+        ] {
+            let problem = RoutingProblem {
+                kind: kind.to_owned(),
+                name: id.to_owned(),
+                reason: reason.to_owned(),
+                ..RoutingProblem::default()
+            };
+            let status = GetRoutingStatusResponse {
+                problems: vec![problem],
+                ..GetRoutingStatusResponse::default()
+            };
+            let result = summary("eu", &restrict(status, &[&applied]), min_edges);
+            assert_eq!(result.is_ok(), is_ok, "{kind} {id} {reason}");
+        }
+    }
+}
