@@ -229,7 +229,7 @@ pub(crate) enum Command {
     },
     /// Show whether APIs and routes work, and why they do not
     Status {
-        /// ID or name of an API; shows everything if omitted
+        /// ID or name of an API, gateway or route; shows everything if omitted
         api: Option<String>,
     },
     /// Show requests, errors and latency, with top lists
