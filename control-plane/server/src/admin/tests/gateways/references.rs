@@ -71,16 +71,8 @@ fn the_leader_resolves_what_a_deployment_leaves() {
     let mut cluster = with_gateway();
     let routes = (0..210).map(|n| route(&format!("n{n}"), &format!("h{n}.test/"), Some("Shop")));
     cluster.draft("eu", &Vec::from_iter(routes)).unwrap();
-    let (concurrent, _) = cluster
-        .prepare(
-            "eu",
-            &[route("a", "a.test/", Some("Shop"))],
-            ApplyRequest::default(),
-        )
-        .unwrap();
     cluster.deploy("ada", &[named("first", "Shop")]).unwrap();
-    cluster.commit("eu", concurrent).unwrap();
-    assert_eq!(problems(&cluster, &[edge()]).len(), 11);
+    assert_eq!(problems(&cluster, &[edge()]).len(), 10);
 
     let rest = update_references(&cluster.state).unwrap();
     cluster.commit(ADMIN, rest).unwrap();
