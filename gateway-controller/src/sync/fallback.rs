@@ -78,7 +78,7 @@ mod tests {
         let rules = rules
             .iter()
             .map(|(path, api)| json!({"matches": [{"path": {"prefix": path}}], "api": api}));
-        Route::read(&json!({
+        serde_json::from_value(json!({
             "tag": "eu",
             "namespace": "shop",
             "parents": [{"gateway": "eu.main", "listener": listener}],

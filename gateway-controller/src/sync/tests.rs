@@ -18,7 +18,7 @@ const MANAGER: &str = "gateway-api/eu";
 fn spec(created_ms: u64, api: Option<&str>) -> Route {
     let backend =
         json!({"upstream": {"target": {"service": {"namespace": "shop", "name": "web"}}}});
-    Route::read(&json!({
+    serde_json::from_value(json!({
         "tag": "eu",
         "namespace": "shop",
         "parents": [{"gateway": "eu.main", "listener": "web"}],

@@ -42,7 +42,7 @@ codes! {
             => "Set `onUnreachable: closed`, or choose another `mode`.",
         GraviteeDifference = "gravitee-difference": "A part of a document in one of Gravitee's formats behaves differently in Tidegate."
             => "Check that the behaviour suits the API, and keep the manifest that `tidegate export` prints in place of the file.",
-        InvalidPattern = "invalid-pattern": "A path pattern has an invalid regular expression, or syntax that has another meaning in an Ant pattern. Or a Kafka rule uses `*` as a wildcard."
+        InvalidPattern = "invalid-pattern": "A path pattern has an invalid regular expression, or syntax that has another meaning in an Ant pattern. Or a Kafka rule or a route uses `*` as a wildcard."
             => "Correct the pattern. Write `*` for one segment and `**` for several.",
         InvalidUnused = "invalid-unused": "A closed plan, or a disabled flow, step or resource, has an invalid setting."
             => "Correct the setting before you enable that part, or remove the part.",
@@ -209,7 +209,7 @@ codes! {
             => "Remove `id` from the plan, or use the new ID.",
         ReferencesRenamed = "references-renamed": "Notifiers or dashboards named a renamed API or application, and now have its new name."
             => "Change the name in their files too, if they have files.",
-        ReferencesStale = "references-stale": "Notifiers or dashboards keep the old name of an API or application, because the feature level is below 7."
+        ReferencesStale = "references-stale": "Notifiers or dashboards keep the old name of an API or application, because the feature level is below 7. Routes keep it at every level."
             => "Change the name in those notifiers and dashboards.",
         ReviewRequired = "review-required": "A draft is stored, but needs a review before its deployment."
             => "Run `tidegate review ask`, and apply again once the review is accepted.",

@@ -17,6 +17,8 @@ use crate::{
 const TEXT_CHARACTERS_MAX: usize = 1024 * 1024;
 /// The objects that stand for enums, and have exactly one field.
 const ENUMS: [&str; 3] = ["route_path", "route_path_change", "route_target"];
+/// The optional fields that cannot be null.
+const PROTECTIVE: [&str; 3] = ["api", "clientValidation", "tls"];
 
 /// Reads and validates a document, whose ID, name and metadata are ignored.
 pub(super) fn document<T: DeserializeOwned + Validate>(
@@ -110,7 +112,11 @@ fn normalize_object(at: &JsonCursor<'_>, object: &'static Object) -> Value {
     let mut fields = Map::new();
     for field in object.fields {
         let found = at.field(field.name);
-        if field.is_required && found.as_ref().is_none_or(is_empty) {
+        // An unset variable of a template must not remove a protection.
+        let needs_value = field.is_required
+            || (PROTECTIVE.contains(&field.name)
+                && at.value().get(field.name) == Some(&Value::Null));
+        if needs_value && found.as_ref().is_none_or(is_empty) {
             at.missing(field.name, &format!("a value ({})", field.shape.describe()));
         } else if let Some(found) = found {
             fields.insert(

@@ -126,10 +126,16 @@ fn an_exported_route_is_read_back() {
 }
 
 #[test]
+fn a_null_api_does_not_make_a_rule_keyless() {
+    let violations = (ROUTE.validate)(&route_spec("", "api: null"));
+    assert_eq!(paths(&violations), ["rules[0].api"]);
+}
+
+#[test]
 fn other_spellings_give_the_same_route() {
     let one = route_spec(
         "A.Test",
-        "api: null, matches: [{method: get, query: [{name: v, value: 2}]}], filters: {redirect: {scheme: HTTPS, port: '81'}}",
+        "name: null, matches: [{method: get, query: [{name: v, value: 2}]}], filters: {redirect: {scheme: HTTPS, port: '81'}}",
     );
     let other = route_spec(
         "a.test",

@@ -39,11 +39,15 @@ pub(in crate::admin::tests) fn route(namespace: &str, prefix: &str, api: Option<
     let hosts = Vec::from_iter((!host.is_empty()).then_some(host));
     let backend =
         json!({"upstream": {"target": {"address": {"host": "backend.test", "port": 80}}}});
+    let mut rule = json!({"matches": [{"path": {"prefix": path}}], "backends": [backend]});
+    if let Some(api) = api {
+        rule["api"] = api.into();
+    }
     let spec = json!({
         "tag": "eu",
         "namespace": namespace,
         "parents": [{"gateway": "eu.main", "listener": "web", "hosts": hosts}],
-        "rules": [{"matches": [{"path": {"prefix": path}}], "api": api, "backends": [backend]}],
+        "rules": [rule],
     });
     manifest("Route", &format!("eu.{namespace}"), spec)
 }
