@@ -15,6 +15,7 @@ test("a route shows its problems, and leads to its gateway and its API", async (
   await system.apply(
     [
       manifest("Api", "orders", {
+        type: "proxy",
         tags: ["far"],
         listeners: [{ type: "route", allow: [{ cluster: "far", namespaces: ["shop"] }] }],
         plans: [{ name: "open", security: { type: "key-less" }, status: "published" }],
