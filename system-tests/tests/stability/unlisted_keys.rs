@@ -49,7 +49,10 @@ fn a_renewed_key_expires_when_it_is_unlisted_below_level_7() -> anyhow::Result<(
                     .contains("keeps the expiry")
             );
             assert_eq!(expiry()?, expired);
-            put(&full).map(drop)
+            put(&full)?;
+            put(&listed)?;
+            assert_eq!(expiry()?, expired);
+            Ok(())
         },
     )
 }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, slice};
 
 use tidegate_control_admin_core::{
-    AdminError, DraftSummary, PlanSummary, PreparedWrite, WriteCall, lookup, mint,
+    AdminError, DraftSummary, PlanSummary, PreparedWrite, WriteCall, lookup,
 };
 use tidegate_model::{Notice, NoticeCode};
 use tidegate_proto::admin::v1::CreateSubscriptionRequest;
@@ -18,7 +18,7 @@ use super::{
     SubscriptionService,
     create::{NewSubscription, Origin, create},
     declare::warnings,
-    keys,
+    keys::{self, declared_id},
     lifecycle::{Period, change},
     metadata::check_metadata,
     offer::Terms,
@@ -34,6 +34,8 @@ pub struct DeclaredKey {
 
 /// The most unlisted keys of one subscription whose expiry is remembered.
 const UNLISTED_MAX: usize = 1024;
+/// The most declared keys that a subscription stores, valid or not. The rest of a record's 256 keys is left for renewals.
+const DECLARED_MAX: usize = 3 * keys::KEYS_MAX;
 
 /// What one description of a subscription passes on to the next, in Unix milliseconds.
 pub struct KeyExpiries<'a> {
@@ -52,9 +54,6 @@ impl KeyExpiries<'_> {
                 && key.id == declared_id(&record.id, key)
                 && self.declared.get(&key.id) != Some(&ms)
             {
-                if self.unlisted.len() >= UNLISTED_MAX {
-                    self.unlisted.pop_first();
-                }
                 self.unlisted.insert(key.hash.clone(), ms);
                 hashes.push(key.hash.clone());
             }
@@ -129,6 +128,27 @@ impl SubscriptionService {
 impl Desired {
     pub fn has_keys(&self) -> bool {
         !self.keys.is_empty()
+    }
+
+    /// Takes over the expiries of a closed subscription's keys, and returns the hashes of those that must stay in it.
+    pub fn inherit_expiries(
+        &self,
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        api: &DraftSummary,
+        closed: &Resource<SubscriptionRecord>,
+        expiries: &mut KeyExpiries<'_>,
+    ) -> Result<Vec<String>, AdminError> {
+        let mut kept = expiries.remember(&closed.value);
+        if query::feature_level(state)? >= level::UNLISTED_KEYS {
+            return Ok(Vec::new());
+        }
+        // Only the closed subscription can store the expiry of a key that its successor does not list.
+        for declared in &self.keys {
+            let listed = keys::new_record(state, environment, api, &declared.key, "")?;
+            kept.retain(|hash| *hash != listed.hash);
+        }
+        Ok(kept)
     }
 
     /// Prepares a new subscription without keys. It is pending if the plan needs an approval, unless `is_accepted`.
@@ -246,12 +266,10 @@ impl Desired {
             // An older leader would forget these expiries, so the keys stay in the subscription.
             let expiring = Vec::from_iter(std::mem::take(&mut *expiries.unlisted).into_keys());
             removed.retain(|key| expiring.contains(&key.hash));
-            // As in a renewal, the oldest expired keys give way to valid ones.
-            let excess = (removed.len() + record.keys.len()).saturating_sub(keys::KEYS_MAX);
-            record.keys.splice(..0, removed.into_iter().skip(excess));
+            record.keys.splice(..0, removed);
             expire_keys(record, &expiring);
         }
-        check_key_count(record.keys.len())?;
+        check_capacity(record, expiries.unlisted.len())?;
         Ok(notices)
     }
 }
@@ -290,6 +308,22 @@ fn expiry(stored: Option<u64>, declared_before: Option<u64>, declared: Option<u6
     by_hand.into_iter().chain(declared).min()
 }
 
+/// Fails if a subscription has too many keys. None is forgotten instead, because it would be valid when it is listed again.
+fn check_capacity(record: &SubscriptionRecord, unlisted: usize) -> Result<(), AdminError> {
+    let all = || record.keys.iter();
+    check_key_count(all().filter(|key| keys::is_valid(key, now_ms())).count())?;
+    let declared = all().filter(|key| key.id == declared_id(&record.id, key));
+    let limit = if declared.count() > DECLARED_MAX {
+        format!("{DECLARED_MAX} keys, including removed ones that are revoked or expired")
+    } else if unlisted > UNLISTED_MAX {
+        format!("{UNLISTED_MAX} removed keys that keep an expiry")
+    } else {
+        return Ok(());
+    };
+    let expected = format!("at most {limit}: delete the subscription, and create another");
+    Err(AdminError::field("apiKeys", &expected))
+}
+
 fn check_key_count(count: usize) -> Result<(), AdminError> {
     match count > keys::KEYS_MAX {
         true => Err(AdminError::field(
@@ -309,14 +343,24 @@ fn remove_declared_keys(record: &mut SubscriptionRecord, kept_hashes: &[String])
     }))
 }
 
-/// Returns the ID that marks a key as declared.
-fn declared_id(subscription: &SubscriptionId, key: &KeyRecord) -> String {
-    mint::resource_id("declared-api-key", &format!("{subscription}/{}", key.hash))
-}
-
 #[cfg(test)]
 mod tests {
-    use super::expiry;
+    use super::*;
+
+    #[test]
+    fn expired_keys_have_a_limit_of_their_own() {
+        let mut record = SubscriptionRecord::default();
+        let mut key = KeyRecord {
+            expires_ms: Some(1),
+            ..KeyRecord::default()
+        };
+        key.id = declared_id(&record.id, &key);
+        record.keys.resize(DECLARED_MAX, key.clone());
+        assert!(check_capacity(&record, UNLISTED_MAX).is_ok());
+        assert!(check_capacity(&record, UNLISTED_MAX + 1).is_err());
+        record.keys.push(key);
+        assert!(check_capacity(&record, 0).is_err());
+    }
 
     #[test]
     fn only_a_declared_expiry_is_postponed() {

@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
     lookup, mint,
 };
 use tidegate_sasl::accounts::Accounts;
-use tidegate_state::{EnvironmentId, KeyRecord, StateReader, level, query};
+use tidegate_state::{EnvironmentId, KeyRecord, StateReader, SubscriptionId, level, query};
 use tidegate_telemetry::clock::now_ms;
 
 /// How long older keys still work after a renewal (as in Gravitee APIM 4.6).
@@ -15,7 +15,7 @@ pub(super) const GRACE_MS: u64 = 2 * 3600 * 1000;
 const HINT_CHARS: usize = 4;
 /// Allowed length of a custom key in characters.
 pub(super) const CUSTOM_CHARS: std::ops::RangeInclusive<usize> = 8..=64;
-/// Maximum number of keys per subscription. Invalid ones are dropped first.
+/// Maximum number of keys that a description lists, and of the other keys of a subscription.
 pub(super) const KEYS_MAX: usize = tidegate_model::limits::SUBSCRIPTION_KEYS;
 
 /// Validates a custom key.
@@ -71,9 +71,14 @@ pub(super) fn is_valid(key: &KeyRecord, now_ms: u64) -> bool {
     key.revoked_ms.is_none() && key.expires_ms.is_none_or(|expires_ms| expires_ms > now_ms)
 }
 
+/// Returns the ID that marks a key as declared.
+pub(super) fn declared_id(subscription: &SubscriptionId, key: &KeyRecord) -> String {
+    mint::resource_id("declared-api-key", &format!("{subscription}/{}", key.hash))
+}
+
 /// Adds `fresh`. The other keys expire after the grace period, unless they were due to expire
 /// earlier.
-pub(super) fn renew(keys: &mut Vec<KeyRecord>, fresh: KeyRecord, now_ms: u64) {
+pub(super) fn renew(id: &SubscriptionId, keys: &mut Vec<KeyRecord>, fresh: KeyRecord, now_ms: u64) {
     let end_ms = now_ms.saturating_add(GRACE_MS);
     for key in keys.iter_mut().filter(|key| key.revoked_ms.is_none()) {
         key.expires_ms = Some(
@@ -82,10 +87,16 @@ pub(super) fn renew(keys: &mut Vec<KeyRecord>, fresh: KeyRecord, now_ms: u64) {
         );
     }
     keys.push(fresh);
-    while keys.len() > KEYS_MAX {
+    // A declared key stays, because its description would add it again as a valid one.
+    let can_drop = |key: &KeyRecord| key.id != declared_id(id, key);
+    for _ in KEYS_MAX..keys.iter().filter(|key| can_drop(key)).count() {
         // Drop the oldest invalid key, or else the oldest key, which already has an expiry.
-        let invalid = keys.iter().position(|key| !is_valid(key, now_ms));
-        keys.remove(invalid.unwrap_or(0));
+        let invalid = keys
+            .iter()
+            .position(|key| can_drop(key) && !is_valid(key, now_ms));
+        if let Some(index) = invalid.or_else(|| keys.iter().position(can_drop)) {
+            keys.remove(index);
+        }
     }
 }
 
@@ -125,7 +136,12 @@ mod tests {
         let mut keys = vec![key("one"), key("two"), key("three")];
         keys[1].expires_ms = Some(5);
         keys[2].revoked_ms = Some(1);
-        renew(&mut keys, key("four"), 1000);
+        renew(
+            &SubscriptionId::unchecked("s"),
+            &mut keys,
+            key("four"),
+            1000,
+        );
         assert_eq!(keys[0].expires_ms, Some(1000 + GRACE_MS));
         assert_eq!(keys[1].expires_ms, Some(5));
         assert_eq!(keys[2].expires_ms, None);
@@ -134,13 +150,23 @@ mod tests {
     }
 
     #[test]
-    fn key_count_is_bounded() {
-        let mut keys = Vec::new();
+    fn key_count_is_bounded_and_declared_keys_stay() {
+        let id = SubscriptionId::unchecked("s");
+        let mut declared = record(b"pepper", "kept", "kept", 0);
+        declared.id = declared_id(&id, &declared);
+        declared.revoked_ms = Some(0);
+        let mut keys = vec![declared];
         for number in 0..200 {
             let name = format!("key-{number}");
-            renew(&mut keys, record(b"pepper", &name, &name, number), number);
+            renew(
+                &id,
+                &mut keys,
+                record(b"pepper", &name, &name, number),
+                number,
+            );
         }
-        assert_eq!(keys.len(), KEYS_MAX);
+        assert_eq!(keys.len(), KEYS_MAX + 1);
+        assert_eq!(keys[0].hint, "kept");
         assert_eq!(keys.last().unwrap().hint, "-199");
     }
 }

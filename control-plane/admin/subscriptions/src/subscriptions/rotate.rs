@@ -50,7 +50,7 @@ pub(super) fn renew_key(
     }
     reject_invalidated_key(state, environment, &fresh)?;
     change(state, environment, &stored, |record| {
-        keys::renew(&mut record.keys, fresh, now_ms());
+        keys::renew(&record.id, &mut record.keys, fresh, now_ms());
         Ok(())
     })
 }
