@@ -3,10 +3,10 @@
 //! Gravitee's exports name a group or role by its UUID, whereas here its name is its ID. Any user may have been a member of
 //! an unknown UUID, so it excludes all. An unknown name excludes no user: it takes effect when the group is created.
 
-use tidegate_model::access::Scope;
-use tidegate_state::{Collection as _, EnvironmentId};
+use tidegate_model::access::{Scope, requires_mapping};
+use tidegate_state::{Collection as _, EnvironmentId, ReadError, StateReader};
 
-use crate::{GROUPS, Principal, role};
+use crate::{GROUPS, Member, Principal, User, decode, role};
 
 fn is_uuid(name: &str) -> bool {
     name.split('-').map(str::len).eq([8, 4, 4, 4, 12])
@@ -23,7 +23,70 @@ pub fn unknown_name_effect(name: &str, is_exclusion: bool) -> String {
     }
 }
 
+/// Returns whether the group with this lower-case name exists, and sets `requiresMapping`.
+///
+/// # Errors
+/// Fails if the state cannot be read.
+pub fn group_requires_mapping(state: &dyn StateReader, name: &str) -> Result<bool, ReadError> {
+    match GROUPS.get(state, EnvironmentId::NONE, name)? {
+        Some(stored) => Ok(requires_mapping(&decode(&stored.value)?)),
+        None => Ok(false),
+    }
+}
+
+/// Returns whether the user's claims could put them in a group, for all that their last login has shown.
+fn may_match(user: &User, group: &str) -> bool {
+    !user.external_id.is_empty()
+        && user
+            .former_login
+            .as_ref()
+            .is_none_or(|it| it.replaces_groups)
+        && !user.unmatched_groups.contains(group)
+}
+
 impl Principal<'_> {
+    /// Returns whether an exclusion of these groups applies to the caller: they or one of their
+    /// [migrated accounts](Self::migrated_accounts) is a member, or a required mapping has not shown otherwise.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn is_excluded_by(&self, groups: &[String]) -> Result<bool, ReadError> {
+        let (user, others) = (self.account()?, self.migrated_accounts()?);
+        for name in groups {
+            let group = Member::Group(name.to_lowercase());
+            let is_unchecked = user.as_ref().is_some_and(|it| may_match(it, group.name()));
+            if self.is(&group)
+                || others.iter().any(|other| other.is(&group))
+                || (is_unchecked && group_requires_mapping(self.state, group.name())?)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the caller's other accounts from Gravitee. The caller has their exclusions, and none of their rights.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn migrated_accounts(&self) -> Result<Vec<Self>, ReadError> {
+        let Some(user) = self.account()? else {
+            return Ok(Vec::new());
+        };
+        let names = user.migrated_accounts(self.state)?;
+        names
+            .iter()
+            .map(|name| Self::user(self.state, name))
+            .collect()
+    }
+
+    fn account(&self) -> Result<Option<User>, ReadError> {
+        match self.members.first() {
+            Some(Member::User(name)) => Ok(User::get(self.state, name)?.map(|it| it.value)),
+            _ => Ok(None),
+        }
+    }
+
     /// Returns whether a rule that excludes these groups and roles names an unknown UUID. One that cannot be read is unknown.
     pub fn has_unknown_exclusion(&self, groups: &[String], roles: &[String]) -> bool {
         let is_group = |id: &str| {

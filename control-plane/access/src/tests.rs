@@ -253,3 +253,59 @@ fn a_confined_caller_stays_confined_and_confines_others() {
             .is_err()
     );
 }
+
+/// Stores an account, and returns whether a rule against the team then excludes ana.
+fn excludes_ana(world: &mut World, name: &str, account: Value) -> bool {
+    let mut user: User = serde_json::from_value(account).unwrap();
+    user.name = UserId::unchecked(name);
+    world.write(USERS.put_op(EnvironmentId::NONE, user.record()));
+    world.ana().is_excluded_by(&["Team".to_owned()]).unwrap()
+}
+
+#[test]
+fn a_required_mapping_excludes_those_whose_claims_are_unchecked() {
+    let mut world = World::new();
+    assert!(!excludes_ana(&mut world, "ana", json!({"externalId": "x"})));
+    world.put(GROUPS, "team", &json!({"requiresMapping": true}));
+    for (account, expected) in [
+        (json!({}), false),
+        (json!({"externalId": "x"}), true),
+        (
+            json!({"externalId": "x", "unmatchedGroups": ["team"]}),
+            false,
+        ),
+        (json!({"externalId": "x", "formerLogin": {}}), false),
+        (
+            json!({"externalId": "x", "formerLogin": {"replacesGroups": true}}),
+            true,
+        ),
+    ] {
+        assert_eq!(
+            excludes_ana(&mut world, "ana", account.clone()),
+            expected,
+            "{account}"
+        );
+    }
+}
+
+#[test]
+fn a_second_account_has_the_exclusions_of_the_migrated_one_but_not_its_groups() {
+    let mut world = World::new();
+    world.grant(Target::Group("team".to_owned()), "ben", &[]);
+    let migrated = json!({"formerLogin": {"identifiers": ["", "7", "Ana", "a@shop.example"]}});
+    assert!(!excludes_ana(&mut world, "ben", migrated));
+    for (account, expected) in [
+        (json!({"link": {"claim": "sub", "value": "7"}}), true),
+        (json!({"link": {"claim": "sub", "value": "70"}}), false),
+        (json!({"externalId": "x"}), true),
+        (json!({"email": "A@shop.example"}), true),
+        (json!({"email": "a@shop.example", "formerLogin": {}}), false),
+    ] {
+        assert_eq!(
+            excludes_ana(&mut world, "ana", account.clone()),
+            expected,
+            "{account}"
+        );
+        assert!(!world.ana().is(&Member::Group("team".to_owned())));
+    }
+}

@@ -1,10 +1,13 @@
 //! The stored account of a user.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use tidegate_model::access::AccountLink;
 use tidegate_state::{
     Collection as _, DocumentRecord, EnvironmentId, ReadError, Resource, StateReader, UserId,
-    query::Page, stored_id,
+    query::{PAGE_MAX, Page},
+    stored_id,
 };
 
 use crate::{USERS, decode, encode};
@@ -29,6 +32,22 @@ pub struct User {
     /// Set if a visitor of a portal has created the account. Needs feature level 6.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub registration: Option<Registration>,
+    /// The groups with `requiresMapping` whose mappings the last login has evaluated, and has not matched.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub unmatched_groups: BTreeSet<String>,
+    /// Set if a migration has created the account. Needs feature level 7.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub former_login: Option<FormerLogin>,
+}
+
+/// How a migrated user logs in to Gravitee.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct FormerLogin {
+    /// Their ID and e-mail address at the login provider; empty for a local user.
+    pub identifiers: BTreeSet<String>,
+    /// Whether each login computes their groups again.
+    pub replaces_groups: bool,
 }
 
 /// How a visitor has created an account.
@@ -94,6 +113,33 @@ impl User {
             .transpose()
     }
 
+    /// Returns the other, migrated accounts that may belong to the same person. A match is no proof, so it must grant nothing.
+    pub(crate) fn migrated_accounts(
+        &self,
+        state: &dyn StateReader,
+    ) -> Result<BTreeSet<UserId>, ReadError> {
+        let mut identifiers = Vec::from_iter(self.link.as_ref().map(|link| link.value.as_str()));
+        // Gravitee keeps its own accounts apart, even if they share an address.
+        if self.former_login.is_none() {
+            identifiers.push(self.email.as_str());
+            if !self.external_id.is_empty() {
+                identifiers.push(self.name.as_str());
+            }
+        }
+        let mut names = BTreeSet::new();
+        for prefix in identifiers.into_iter().map(former_login_prefix) {
+            let found = USERS.keys_from(state, EnvironmentId::NONE, &prefix, None, PAGE_MAX)?;
+            names.extend(
+                found
+                    .items
+                    .into_iter()
+                    .map(|(name, _)| UserId::unchecked(name)),
+            );
+        }
+        names.remove(&self.name);
+        Ok(names)
+    }
+
     /// Returns whether the user has registered, and waits for an administrator to enable the account.
     #[must_use]
     pub fn awaits_approval(&self) -> bool {
@@ -122,14 +168,20 @@ impl User {
         })
     }
 
-    /// Returns the record to store. Its secondary keys are the external ID, the link and a pending approval.
+    /// Returns the record to store. Its secondary keys are the external ID, the link, the former login and a pending approval.
     pub fn record(&self) -> DocumentRecord {
+        let identifiers = self.former_login.iter().flat_map(|it| &it.identifiers);
+        let former_keys: BTreeSet<_> = identifiers
+            .filter(|it| !it.is_empty())
+            .map(|it| format!("{}{}", former_login_prefix(it), self.name))
+            .collect();
         DocumentRecord {
             id: self.name.to_string(),
             name: self.name.to_string(),
             keys: [self.external_id.clone()]
                 .into_iter()
                 .chain(self.link.as_ref().map(link_key))
+                .chain(former_keys)
                 .chain(
                     self.awaits_approval()
                         .then(|| format!("{AWAITING}{}", self.name)),
@@ -139,6 +191,14 @@ impl User {
             owners: Vec::new(),
         }
     }
+}
+
+/// Several users can share an identifier, so their names complete the key.
+fn former_login_prefix(identifier: &str) -> String {
+    format!(
+        "former/{}/",
+        blake3::hash(identifier.to_lowercase().as_bytes())
+    )
 }
 
 fn link_key(AccountLink { claim, value }: &AccountLink) -> String {

@@ -147,6 +147,9 @@ pub const REMOVED_ADDRESSES: u32 = 7;
 /// Level that introduces the records of migrations from Gravitee.
 pub const MIGRATION: u32 = 7;
 
+/// Level that introduces the `requiresMapping` of groups.
+pub const REQUIRED_MAPPINGS: u32 = 7;
+
 /// Level that introduces the `restrictedTags` of environments.
 pub const RESTRICTED_TAGS: u32 = 7;
 

@@ -64,7 +64,8 @@ pub(super) fn map(
         } else {
             listed.get(id.as_str()).copied()
         };
-        let mapped = complete.and_then(|page| readers(&Audience::of(page), directory, findings));
+        let mapped =
+            complete.and_then(|page| readers(&Audience::of(page), &api.id, directory, findings));
         let access = mapped.unwrap_or_else(|| closed(page, terms.contains(&id), findings));
         if page
             .get("source")
@@ -86,6 +87,7 @@ pub(super) fn map(
 /// Returns `None` if the rule cannot be mapped without admitting more users.
 fn readers(
     page: &Audience<'_>,
+    api_id: &str,
     directory: &Directory,
     findings: &mut Findings<'_>,
 ) -> Option<PageExposure> {
@@ -96,25 +98,33 @@ fn readers(
         excludes: page.excludes && !controls.is_empty(),
         ..PageRule::default()
     };
+    let mut groups = Vec::new();
     for control in controls {
         if control.kind == "GROUP" {
-            let mut groups = directory.groups(control.id);
-            let group = groups.pop().filter(|_| groups.is_empty())?;
-            let added = directory
-                .subgroups(&group)
-                .into_iter()
-                .filter(|_| rule.excludes);
-            for group in [group].into_iter().chain(added) {
-                rule.groups.insert(group.name.to_lowercase());
-                findings.needs.extend(group.key);
-            }
+            let mut named = directory.groups(control.id);
+            groups.push(named.pop().filter(|_| named.is_empty())?);
         } else if control.kind == "ROLE" {
             let role = directory.role(control.id)?;
+            let sources = directory.role_sources(api_id, control.id);
+            for group in sources.into_iter().filter(|_| page.excludes) {
+                let message = format!(
+                    "the page {:?} also excludes the group {:?}, through which a login to Gravitee can give the excluded role {}: check its rule",
+                    page.name, group.name, role.name
+                );
+                findings.differs("page-rule-stricter", "pages", &message);
+                groups.push(group);
+            }
             rule.roles.insert(role.name.to_uppercase());
             findings.needs.extend(role.key);
         } else {
             return None;
         }
+    }
+    let excluded = groups.iter().filter(|_| page.excludes);
+    let added = Vec::from_iter(excluded.flat_map(|it| directory.subgroups(it)));
+    for group in groups.into_iter().chain(added) {
+        rule.groups.insert(group.name.to_lowercase());
+        findings.needs.extend(group.key);
     }
     if rule.excludes && controls.len() > 1 {
         let message = format!(

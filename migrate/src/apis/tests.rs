@@ -261,6 +261,29 @@ fn an_exclusion_group_is_excluded_but_never_admitted() {
 }
 
 #[test]
+fn a_page_excludes_the_mapped_groups_that_give_an_excluded_role() {
+    let pages = json!([page("a", "PRIVATE", "ROLE", "r1")]);
+    let mut source = installation(&with("pages", pages), &definition());
+    source.apis[0].access.group_ids.push("g1".to_owned());
+    source.roles.push(Role {
+        id: "r1".to_owned(),
+        name: "INTERN".to_owned(),
+        scope: "API".to_owned(),
+        ..Role::default()
+    });
+    source.identity_providers.push(LoginProvider {
+        mapped_groups: vec!["g1".to_owned()],
+        ..LoginProvider::default()
+    });
+    for (role, expected) in [("INTERN", true), ("OWNER", false)] {
+        source.groups[0].default_roles = [("API".to_owned(), role.to_owned())].into();
+        let out = run(&source);
+        let rule = &body(&out).exposure.pages["a"].rule;
+        assert_eq!(rule.groups.contains("rivals"), expected);
+    }
+}
+
+#[test]
 fn a_v2_api_gets_what_its_export_lacks() {
     let export = json!({
         "gravitee": "2.0.0", "name": "Shop", "version": "1",

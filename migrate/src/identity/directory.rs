@@ -69,6 +69,13 @@ impl Directory {
         found.cloned().unwrap_or_default()
     }
 
+    /// Returns the groups that a page of an API must exclude together with a role, because logins give it through them.
+    pub(crate) fn role_sources(&self, api_id: &str, role_id: &str) -> Vec<Mapped> {
+        let key = [api_id, role_id].map(str::to_owned);
+        let ids = self.groups.role_sources.get(&key).into_iter().flatten();
+        ids.flat_map(|id| self.groups(id)).collect()
+    }
+
     /// Returns the API role with this ID.
     pub(crate) fn role(&self, id: &str) -> Option<Mapped> {
         self.roles.api_roles.get(id).cloned()

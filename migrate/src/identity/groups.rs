@@ -5,6 +5,7 @@
 //!
 //! A login ends the mapped memberships that `oidc.mappings` lacks, which must not open a plan or page that excludes the
 //! group. Such members therefore also join an *exclusion group*, which no login changes and which grants nothing.
+//! `requiresMapping` excludes the people whom Gravitee would add at their next login.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,6 +34,7 @@ pub(super) struct Groups {
     pub exclusion_groups: BTreeSet<ItemKey>,
     /// The role groups and the exclusion group of each group, by its ID.
     pub subgroups: BTreeMap<String, Vec<Mapped>>,
+    pub role_sources: page_rules::RoleSources,
 }
 
 #[derive(Debug)]
@@ -62,16 +64,19 @@ pub(super) fn translate(
         .unread
         .iter()
         .filter(|unread| unread.kind == ItemKind::Group);
+    let mapped_users = mapped_users(source);
     let mut groups = Groups {
+        role_sources: page_rules::role_sources(source, &mapped_users),
         unread: unread.filter_map(|unread| unread.id.clone()).collect(),
         ..Groups::default()
     };
-    let (excluded, mapped_users) = (excluded(source), mapped_users(source));
+    let mut excluded = excluded(source);
+    excluded.extend(groups.role_sources.values().flatten().cloned());
     // First, so that no role group takes the name of a group.
     let added: Vec<_> = source
         .groups
         .iter()
-        .map(|group| groups.add(group, roles, names, out))
+        .map(|group| groups.add(group, source.is_mapped(group), roles, names, out))
         .collect();
     let of_apis: BTreeSet<_> = source
         .apis
@@ -111,6 +116,7 @@ impl Groups {
     fn add(
         &mut self,
         group: &Group,
+        requires_mapping: bool,
         roles: &Roles,
         names: &mut Names,
         out: &mut Output,
@@ -122,6 +128,7 @@ impl Groups {
         let body = GroupBody {
             description: String::new(),
             api_role: common.and_then(|role| roles.of_api_member(role)),
+            requires_mapping,
         };
         out.items.push(self.item(&key, &name, body, users));
         for scope in [Scope::Api, Scope::Application] {
@@ -178,7 +185,7 @@ impl Groups {
         let name = names.assign(&key, &format!("{base}-excluded"), out);
         let body = GroupBody {
             description: format!("The migrated members of {base}, whose exclusions no login ends."),
-            api_role: None,
+            ..GroupBody::default()
         };
         out.items.push(self.item(&key, &name, body, users));
         let message = format!(
@@ -235,6 +242,7 @@ impl Groups {
             let body = GroupBody {
                 description,
                 api_role,
+                requires_mapping: false,
             };
             out.items.push(self.item(&key, &name, body, users));
             let message = format!(
@@ -280,7 +288,7 @@ fn report_mappings(source: &Installation, group: &Group, out: &mut Output) {
     for provider in &source.identity_providers {
         if provider.mapped_groups.contains(&group.id) {
             let message = format!(
-                "the login provider {:?} adds people to this group, which a plan or page excludes; map the group in `oidc.mappings` before you allow logins, or new people are not excluded",
+                "the login provider {:?} adds people to this group, so the plans and pages that exclude it are closed to all whom a login could add; map the group in `oidc.mappings`, which opens them to the others at their next login",
                 provider.id
             );
             out.differs(

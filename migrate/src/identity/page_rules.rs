@@ -1,13 +1,17 @@
 //! Finds the groups and roles that the rules of pages name.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_model::{
+    access::Scope,
     lenient::{Items, Lenient as _},
     lenient_structs,
 };
 
-use crate::source::Installation;
+use crate::source::{Api, Installation};
+
+/// The IDs of groups, by the IDs of an API and a role.
+pub(super) type RoleSources = BTreeMap<[String; 2], Vec<String>>;
 
 lenient_structs! {
     struct Export<'d> {
@@ -26,17 +30,47 @@ lenient_structs! {
 
 /// Returns the IDs in the rules of all pages.
 pub(super) fn references(source: &Installation) -> BTreeSet<&str> {
-    ids(source, |_| true)
+    ids(&source.apis, |_| true)
 }
 
 /// Returns the IDs that any page excludes.
 pub(super) fn excluded(source: &Installation) -> BTreeSet<&str> {
-    ids(source, |page| page.excludes)
+    ids(&source.apis, |page| page.excludes)
 }
 
-fn ids(source: &Installation, is_wanted: fn(&Page<'_>) -> bool) -> BTreeSet<&str> {
-    let listed = source.apis.iter().flat_map(|api| &api.pages).map(Page::of);
-    let exports = source.apis.iter().filter_map(|api| api.export.as_ref());
+/// Returns the groups through which a login gives an API role that a page excludes. A login here may not give that role.
+pub(super) fn role_sources(source: &Installation, mapped_users: &BTreeSet<&String>) -> RoleSources {
+    let (scope, mut sources) = (Scope::Api.name(), RoleSources::new());
+    for api in &source.apis {
+        let excluded = ids(std::slice::from_ref(api), |page| page.excludes);
+        for role in source
+            .roles
+            .iter()
+            .filter(|it| excluded.contains(it.id.as_str()))
+        {
+            let has_role = |roles: &BTreeMap<String, String>| roles.get(scope) == Some(&role.name);
+            let groups = source
+                .groups
+                .iter()
+                .filter(|group| api.access.group_ids.contains(&group.id))
+                .filter(|group| {
+                    let mut members = group.members.iter();
+                    // Without a default role of its own, a group gives that of the organisation, which can be any.
+                    let default = group.default_roles.get(scope);
+                    (source.is_mapped(group) && default.is_none_or(|name| *name == role.name))
+                        || members
+                            .any(|it| mapped_users.contains(&it.user_id) && has_role(&it.roles))
+                });
+            let key = [api.id.clone(), role.id.clone()];
+            sources.insert(key, groups.map(|group| group.id.clone()).collect());
+        }
+    }
+    sources
+}
+
+fn ids(apis: &[Api], is_wanted: fn(&Page<'_>) -> bool) -> BTreeSet<&str> {
+    let listed = apis.iter().flat_map(|api| &api.pages).map(Page::of);
+    let exports = apis.iter().filter_map(|api| api.export.as_ref());
     exports
         .flat_map(|export| Export::of(&export.0).pages.iter())
         .chain(listed)

@@ -235,6 +235,17 @@ fn a_user_who_would_gain_the_default_role_is_disabled() {
     assert!(has(&out, "below-default-role"));
 }
 
+#[test]
+fn a_user_who_would_gain_the_list_of_groups_is_disabled() {
+    let mut source = installation(&[("ada", "USER")]);
+    for role in &mut source.roles {
+        role.permissions.remove("TAG");
+    }
+    assert!(has(&run(&source, None).1, "below-default-role"));
+    source.users[0].environment_roles.push("USER".to_owned());
+    assert!(!has(&run(&source, None).1, "below-default-role"));
+}
+
 fn exclude_team(source: &mut Installation) {
     source.apis[0].id = "a".to_owned();
     source.apis[0].plans.push(Plan {
@@ -256,6 +267,10 @@ fn a_login_ends_mapped_memberships_but_no_exclusion() {
     let flags =
         |out: &Output| Vec::from_iter(item(out, "ada").grants.iter().map(|it| it.is_mapped));
     assert_eq!(flags(&run(&source, None).1), [false, true]);
+    // Even without a known exclusion, because an API that cannot be read may have one.
+    let (_, out) = run(&source, None);
+    assert!(matches!(&item(&out, "g").body, Body::Group(group) if group.requires_mapping));
+    assert!(matches!(&item(&out, "ada").body, Body::User(user) if user.replaces_groups));
     source.identity_providers[0].replaces_roles = true;
     assert!(!has(&run(&source, None).1, "exclusion-outlasts-login"));
     exclude_team(&mut source);

@@ -60,9 +60,9 @@ pub(super) fn translate(
                 .iter()
                 .map(|with| Grant::new(with.clone(), Vec::new())),
         );
-        let mut body = body(&key, user, sso, out);
+        let mut body = body(&key, user, sso, provider.replaces_groups, out);
         if body.is_active() && !has_default_rights(user, roles) {
-            let message = "the user is disabled, because every user may read roles and environments here; allow that in one of their organisation roles in Gravitee";
+            let message = "the user is disabled, because every user may list roles, environments and groups here; let one of their organisation roles in Gravitee read ROLE, ENVIRONMENT and TAG";
             out.needs_work(&key, "below-default-role", "roles", message);
             body.is_disabled = true;
         }
@@ -93,13 +93,21 @@ fn unread(source: &Installation, groups: &Groups) -> Vec<Party> {
 
 /// Returns whether Gravitee gives a user those permissions of the organisation's `USER` that have an effect here.
 fn has_default_rights(user: &User, roles: &Roles) -> bool {
-    [Permission::Role, Permission::Environment]
-        .into_iter()
-        .all(|permission| {
-            user.organization_roles
-                .iter()
-                .any(|name| roles.allows(Scope::Organization, name, permission, Action::Read))
-        })
+    let reads = |scope, names: &[String], permission| {
+        names
+            .iter()
+            .any(|name| roles.allows(scope, name, permission, Action::Read))
+    };
+    let in_organization =
+        |permission| reads(Scope::Organization, &user.organization_roles, permission);
+    // Gravitee lists the organisation's groups under the permission for tags.
+    let lists_groups = in_organization(Permission::Tag)
+        || reads(
+            Scope::Environment,
+            &user.environment_roles,
+            Permission::Group,
+        );
+    in_organization(Permission::Role) && in_organization(Permission::Environment) && lists_groups
 }
 
 fn is_active(user: &User) -> bool {
@@ -135,7 +143,13 @@ fn role_grants(
     .collect()
 }
 
-fn body(key: &ItemKey, user: &User, sso: Option<&Sso>, out: &mut Output) -> UserBody {
+fn body(
+    key: &ItemKey,
+    user: &User,
+    sso: Option<&Sso>,
+    replaces_groups: bool,
+    out: &mut Output,
+) -> UserBody {
     let link = sso
         .filter(|sso| sso.source == user.source && !user.source_id.is_empty())
         .map(|sso| UserLink {
@@ -182,5 +196,11 @@ fn body(key: &ItemKey, user: &User, sso: Option<&Sso>, out: &mut Output) -> User
         ),
         is_disabled: !is_active(user),
         link,
+        identifiers: [&user.source_id, &user.email]
+            .into_iter()
+            .filter(|it| !it.is_empty() && !is_local(user))
+            .cloned()
+            .collect(),
+        replaces_groups,
     }
 }

@@ -52,6 +52,12 @@ impl Installation {
             .iter()
             .find(|provider| provider.id == user.source)
     }
+
+    /// Returns whether a login provider adds people to a group.
+    pub(crate) fn is_mapped(&self, group: &Group) -> bool {
+        let mut providers = self.identity_providers.iter();
+        providers.any(|provider| provider.mapped_groups.contains(&group.id))
+    }
 }
 
 /// An object or a list that could not be read completely.

@@ -21,6 +21,8 @@ pub struct GroupBody {
     pub description: String,
     /// The API role that all its members have.
     pub api_role: Option<RoleRef>,
+    /// Whether a login provider adds people to it.
+    pub requires_mapping: bool,
 }
 
 /// What an environment requires of publishers.
@@ -39,6 +41,10 @@ pub struct UserBody {
     pub is_disabled: bool,
     /// `None` keeps the link that the account has.
     pub link: Option<UserLink>,
+    /// Their ID and e-mail address at the login provider; empty for a local user.
+    pub identifiers: BTreeSet<String>,
+    /// Whether each login computes their groups again.
+    pub replaces_groups: bool,
 }
 
 impl UserBody {

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { SelectField, TextField } from "@/editor/fields";
+import { SelectField, SwitchField, TextField } from "@/editor/fields";
 import { useGrantableRoles } from "@/screens/members/resources";
 
 export function GroupFields(): ReactNode {
@@ -12,6 +12,11 @@ export function GroupFields(): ReactNode {
         description="Its role in an API whose definition lists the group."
         placeholder="Default (USER)"
         options={useGrantableRoles("API")}
+      />
+      <SwitchField
+        path={["requiresMapping"]}
+        label="Requires a mapping"
+        description="Until single sign-on maps this group, its exclusions apply to all who log in that way."
       />
     </>
   );

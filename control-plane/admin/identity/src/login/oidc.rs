@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
-use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Target, USERS, User};
+use tidegate_control_access::{
+    MEMBERSHIPS, Member, Membership, Target, USERS, User, group_requires_mapping,
+};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, resource};
 use tidegate_control_auth::AuthError;
 use tidegate_control_oidc::{Claims, Provider};
@@ -65,6 +67,8 @@ pub(super) struct ExternalUser {
     links: Vec<AccountLink>,
     name_claim: String,
     memberships: BTreeMap<Target, BTreeSet<String>>,
+    /// The groups of all mappings, matching or not, in lower case.
+    mapped_groups: BTreeSet<String>,
 }
 
 impl OidcUsers {
@@ -108,6 +112,7 @@ impl OidcUsers {
                 value,
             })
         });
+        let groups = self.mappings.iter().flat_map(|mapping| &mapping.groups);
         ExternalUser {
             user,
             subject: claims.subject.clone(),
@@ -115,6 +120,7 @@ impl OidcUsers {
             links: links.collect(),
             name_claim: self.name_claim.clone(),
             memberships: self.memberships(claims),
+            mapped_groups: groups.map(|group| group.to_lowercase()).collect(),
         }
     }
 
@@ -250,10 +256,24 @@ impl ExternalUser {
                 name: user.name,
                 link,
                 registration: user.registration,
+                unmatched_groups: self.unmatched_groups(state)?,
+                former_login: user.former_login,
                 ..self.user.clone()
             },
             revision,
         ))
+    }
+
+    fn unmatched_groups(&self, state: &dyn StateReader) -> Result<BTreeSet<String>, AdminError> {
+        let mut unmatched = BTreeSet::new();
+        for group in &self.mapped_groups {
+            if !self.memberships.contains_key(&Target::Group(group.clone()))
+                && group_requires_mapping(state, group)?
+            {
+                unmatched.insert(group.clone());
+            }
+        }
+        Ok(unmatched)
     }
 
     /// Returns the account that waits for the first login of this person.
@@ -335,5 +355,37 @@ fn unless_unknown<T>(found: Result<T, AdminError>) -> Result<Option<T>, AdminErr
             Ok(None)
         }
         found => found.map(Some),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_control_access::GROUPS;
+    use tidegate_control_admin_core::testing::Cluster;
+
+    use super::*;
+
+    #[test]
+    fn a_login_records_the_required_mappings_that_it_does_not_match() {
+        let mut cluster = Cluster::default();
+        for name in ["own", "other", "unmapped"] {
+            cluster.put(GROUPS, name, &json!({"requiresMapping": true}));
+        }
+        let external = ExternalUser {
+            user: User {
+                name: UserId::unchecked("kim"),
+                external_id: "x".to_owned(),
+                ..User::default()
+            },
+            subject: String::new(),
+            rejection: None,
+            links: Vec::new(),
+            name_claim: String::new(),
+            memberships: [(Target::Group("own".to_owned()), BTreeSet::new())].into(),
+            mapped_groups: ["own", "other", "missing"].map(str::to_owned).into(),
+        };
+        let (user, _) = external.resolve(&cluster.state).unwrap();
+        assert_eq!(Vec::from_iter(user.unmatched_groups), ["other"]);
     }
 }

@@ -1,7 +1,7 @@
 //! Prepares the write that makes an account match a `User` manifest.
 
 use serde_json::{Value, json};
-use tidegate_control_access::{Principal, Target, User};
+use tidegate_control_access::{FormerLogin, Principal, Target, User};
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_model::access::{Action, Permission, UserSpec};
 use tidegate_state::StateReader;
@@ -15,6 +15,18 @@ pub fn declare(
     write: &mut PreparedWrite,
     name: &str,
     spec: UserSpec,
+) -> Result<(Value, Value), AdminError> {
+    declare_migrated(state, principal, write, name, spec, None)
+}
+
+/// Like [`declare`], and also replaces the account's former login if one is given.
+pub fn declare_migrated(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    write: &mut PreparedWrite,
+    name: &str,
+    spec: UserSpec,
+    former_login: Option<FormerLogin>,
 ) -> Result<(Value, Value), AdminError> {
     // Otherwise the outcome would reveal the account. The operations are checked later.
     principal.require(&Target::Organization, Permission::User, Action::Read)?;
@@ -31,6 +43,7 @@ pub fn declare(
         display_name: spec.display_name.unwrap_or(before.display_name),
         email: spec.email.unwrap_or(before.email),
         disabled: spec.disabled.unwrap_or(before.disabled),
+        former_login: former_login.or(before.former_login),
         ..before
     };
     if spec.link.is_some() && spec.link != user.link {

@@ -1,13 +1,18 @@
 //! The kind `Group`.
 
 use tidegate_control_access::{GROUPS, Member, decode};
-use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::plain::PlainHooks};
+use tidegate_control_admin_core::{
+    AdminError, PreparedWrite,
+    resource::{check_level, plain::PlainHooks},
+};
 use tidegate_model::{
     Violation,
-    access::{GROUP, MEMBER_NAME_BYTES_MAX, Scope, check_access_name, default_api_role},
+    access::{
+        GROUP, MEMBER_NAME_BYTES_MAX, Scope, check_access_name, default_api_role, requires_mapping,
+    },
     document::PlainKind,
 };
-use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
 
 use crate::members;
 
@@ -35,13 +40,11 @@ impl PlainHooks for Groups {
         _before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
-        members::grantable_role(
-            state,
-            Scope::Api,
-            "apiRole",
-            &default_api_role(&decode(record)?),
-        )
-        .map(drop)
+        let group: serde_json::Value = decode(record)?;
+        if requires_mapping(&group) {
+            check_level(state, "requiresMapping", level::REQUIRED_MAPPINGS)?;
+        }
+        members::grantable_role(state, Scope::Api, "apiRole", &default_api_role(&group)).map(drop)
     }
 
     fn on_delete(

@@ -10,7 +10,7 @@ mod service;
 
 pub(crate) use self::passwords::stored_hash;
 pub use self::{
-    declare::declare,
+    declare::{declare, declare_migrated},
     groups::Groups,
     passwords::PasswordChecks,
     rights::{PasswordRules, UserRules},

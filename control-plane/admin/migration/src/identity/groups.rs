@@ -1,4 +1,4 @@
-//! Stores groups.
+//! Stores groups. The memo says whether Gravitee mapped the group in the last run.
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::{AdminError, resource::plain::Plain};
@@ -11,7 +11,7 @@ use crate::importer::{Context, Importer};
 
 const KIND: Plain = Plain(&users::Groups);
 
-/// A group has nothing to withdraw: its memberships are the grants of users, APIs and applications.
+/// The memberships of a group are the grants of users, APIs and applications.
 pub(crate) struct Groups;
 
 impl Importer for Groups {
@@ -42,12 +42,24 @@ impl Importer for Groups {
                 "its API role has not moved or was deleted here; move that first",
             );
         }
-        let spec =
+        let mut spec =
             json!({"description": body.description, "apiRole": role.as_deref().unwrap_or(USER)});
+        cx.memo = body.requires_mapping.into();
+        if body.requires_mapping {
+            require_mapping(&mut spec);
+        }
         documents::put(cx, KIND, &id, spec)
     }
 
-    fn restrict(&self, _cx: &mut Context<'_>, _id: &str, _item: &Item) -> Result<(), AdminError> {
+    fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError> {
+        let is_mapped = matches!(&item.body, Body::Group(body) if body.requires_mapping);
+        // Only a new mapping counts, so that an operator can turn the setting off.
+        let is_new = is_mapped && cx.memo.as_bool() != Some(true);
+        cx.memo = is_mapped.into();
+        if is_new && let Some(mut spec) = documents::observe(cx, KIND, id)? {
+            require_mapping(&mut spec);
+            documents::store(cx, KIND, id, spec)?;
+        }
         Ok(())
     }
 
@@ -57,5 +69,11 @@ impl Importer for Groups {
 
     fn remove(&self, _cx: &mut Context<'_>, _id: &str) -> Result<(), AdminError> {
         Ok(())
+    }
+}
+
+fn require_mapping(spec: &mut Value) {
+    if let Value::Object(fields) = spec {
+        fields.insert("requiresMapping".to_owned(), true.into());
     }
 }

@@ -1,15 +1,17 @@
 use serde_json::{Value, json};
-use tidegate_control_access::{ENVIRONMENTS, Member, ROLES, USERS, User, role};
+use tidegate_control_access::{
+    ENVIRONMENTS, GROUPS, Member, ROLES, USERS, User, group_requires_mapping, role,
+};
 use tidegate_control_admin_core::{environment_settings::EnvironmentSettings, testing::ENV};
 use tidegate_control_admin_identity::members::resolve_former_id;
 use tidegate_migration_item::{
-    Body, EnvironmentBody, Item, ItemKey, ItemKind, RoleBody, UserBody, UserLink,
+    Body, EnvironmentBody, GroupBody, Item, ItemKey, ItemKind, RoleBody, UserBody, UserLink,
 };
 use tidegate_model::access::Scope;
 use tidegate_proto::admin::v1::migrate_item_response::Outcome;
 use tidegate_state::{Collection as _, EnvironmentId, UserId};
 
-use super::{Environments, Roles, Users, is_reviewed_in_gravitee};
+use super::{Environments, Groups, Roles, Users, is_reviewed_in_gravitee};
 use crate::testing::Fixture;
 
 fn item(kind: ItemKind, name: &str, body: Body) -> Item {
@@ -31,6 +33,7 @@ fn linked(name: &str, is_disabled: bool) -> Item {
         Body::User(UserBody {
             link,
             is_disabled,
+            identifiers: ["7".to_owned()].into(),
             ..UserBody::default()
         }),
     )
@@ -80,9 +83,35 @@ fn a_user_whose_link_is_taken_gets_it_when_it_is_free() {
     fixture.put(&Users, &linked("kim", false));
     assert_eq!(fixture.put(&Users, &lee).problems[0].code, "link-taken");
     assert_eq!(stored(&fixture, "lee").link, None);
+    let others = fixture
+        .cluster
+        .principal("kim")
+        .migrated_accounts()
+        .unwrap();
+    assert_eq!(others[0].name(), Some("lee"));
     edit_kim(&mut fixture, |user| user.link = None);
     fixture.put(&Users, &lee);
     assert!(stored(&fixture, "lee").link.is_some());
+}
+
+#[test]
+fn a_new_mapping_reaches_an_edited_group_once() {
+    let rivals = |description: &str, requires_mapping| {
+        let body = GroupBody {
+            description: description.to_owned(),
+            api_role: None,
+            requires_mapping,
+        };
+        item(ItemKind::Group, "rivals", Body::Group(body))
+    };
+    let mut fixture = Fixture::default();
+    fixture.put(&Groups, &rivals("", false));
+    for (description, expected) in [("mapped", true), ("changed again", false)] {
+        fixture.cluster.put(GROUPS, "rivals", &json!({}));
+        fixture.restrict(&Groups, &rivals(description, true));
+        let found = group_requires_mapping(&fixture.cluster.state, "rivals");
+        assert_eq!(found.unwrap(), expected);
+    }
 }
 
 fn planner(letters: &str) -> Item {

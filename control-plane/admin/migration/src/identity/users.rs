@@ -1,7 +1,7 @@
 //! Stores users. The memo has the digest of the profile that a run last wrote.
 
 use serde_json::{Value, json};
-use tidegate_control_access::{USERS, User, encode};
+use tidegate_control_access::{FormerLogin, USERS, User, encode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_control_admin_identity::users;
 use tidegate_migration_item::{Body, Item, UserBody, UserLink};
@@ -47,7 +47,7 @@ impl Importer for Users {
             link: free_link(cx, &id, body)?,
         };
         cx.memo = profile_digest(&body.display_name, &body.email);
-        declare(cx, &id, spec)
+        declare(cx, &id, spec, Some(body))
     }
 
     fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError> {
@@ -65,12 +65,22 @@ impl Importer for Users {
                 disabled: Some(true),
                 ..UserSpec::default()
             },
+            None,
         )
     }
 
     fn clear_merged(&self, body: &mut Body) {
         if let Body::User(body) = body {
             body.is_disabled = false;
+            body.replaces_groups = false;
+            body.identifiers.clear();
+        }
+    }
+
+    fn merge(&self, cx: &mut Context<'_>, item: &Item) -> Result<(), AdminError> {
+        match cx.resolve(&item.key)? {
+            Some(id) => declare(cx, &id, UserSpec::default(), Some(body(item)?)),
+            None => Ok(()),
         }
     }
 
@@ -79,7 +89,7 @@ impl Importer for Users {
             disabled: Some(false),
             ..UserSpec::default()
         };
-        declare(cx, id, spec)
+        declare(cx, id, spec, None)
     }
 
     fn remove(&self, cx: &mut Context<'_>, id: &str) -> Result<(), AdminError> {
@@ -116,15 +126,24 @@ fn free_link(
         return Ok(Some(link));
     };
     let message = format!(
-        "this person already logs in to the account {:?}, which has neither their roles nor their exclusions from plans and pages; unlink or delete that account, and run again",
+        "this person already logs in to the account {:?}, which has their exclusions from plans and pages, but not their roles; unlink or delete that account, and run again",
         other.as_str()
     );
     cx.needs_work("link-taken", "link", message);
     Ok(None)
 }
 
-fn declare(cx: &mut Context<'_>, id: &str, spec: UserSpec) -> Result<(), AdminError> {
+fn declare(
+    cx: &mut Context<'_>,
+    id: &str,
+    spec: UserSpec,
+    body: Option<&UserBody>,
+) -> Result<(), AdminError> {
+    let login = body.map(|body| FormerLogin {
+        identifiers: body.identifiers.clone(),
+        replaces_groups: body.replaces_groups,
+    });
     let mut write = PreparedWrite::default();
-    users::declare(&cx.after, cx.principal, &mut write, id, spec)?;
+    users::declare_migrated(&cx.after, cx.principal, &mut write, id, spec, login)?;
     cx.merge(write)
 }

@@ -97,6 +97,8 @@ pub fn may_read_page(
 pub(super) struct Reader<'a> {
     principal: Option<&'a Principal<'a>>,
     roles: BTreeSet<String>,
+    /// The roles of the caller's migrated accounts, which count only for exclusions.
+    migrated_roles: BTreeSet<String>,
     /// A caller who may change the pages sees them all.
     pub is_editor: bool,
     sees_unpublished: bool,
@@ -110,20 +112,26 @@ impl<'a> Reader<'a> {
         api_id: &ApiId,
     ) -> Result<Self, ReadError> {
         let (mut roles, mut is_editor) = (BTreeSet::new(), false);
+        let mut migrated_roles = BTreeSet::new();
         if let Some(principal) = principal {
             let own = target(environment, api_id);
             is_editor = may_edit(principal, &own)?;
+            let others = principal.migrated_accounts()?;
             for target in [
                 own,
                 Target::AllApis(environment.to_owned()),
                 Target::in_environment(environment),
             ] {
                 roles.extend(principal.roles(&target)?);
+                for other in &others {
+                    migrated_roles.extend(other.roles(&target)?);
+                }
             }
         }
         Ok(Self {
             principal,
             roles,
+            migrated_roles,
             is_editor,
             sees_unpublished: false,
         })
@@ -158,19 +166,18 @@ impl<'a> Reader<'a> {
         let has_access = match self.principal {
             None => page.visibility == Visibility::Public && access.is_empty(),
             Some(_) if access.is_empty() => true,
-            Some(principal)
-                if access.exclude
-                    && principal.has_unknown_exclusion(&access.groups, &access.roles) =>
-            {
-                false
+            Some(principal) if access.exclude => {
+                let mut roles = self.roles.union(&self.migrated_roles);
+                !(roles.any(|name| access.roles.contains(name))
+                    || principal.has_unknown_exclusion(&access.groups, &access.roles)
+                    || principal.is_excluded_by(&access.groups).unwrap_or(true))
             }
             Some(principal) => {
                 let in_group = access
                     .groups
                     .iter()
                     .any(|name| principal.is(&Member::Group(name.clone())));
-                (in_group || access.roles.iter().any(|name| self.roles.contains(name)))
-                    != access.exclude
+                in_group || access.roles.iter().any(|name| self.roles.contains(name))
             }
         };
         self.is_editor || has_access && (page.published || self.sees_unpublished)

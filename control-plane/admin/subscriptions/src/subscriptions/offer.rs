@@ -1,6 +1,6 @@
 //! To whom a plan is offered, and on which terms.
 
-use tidegate_control_access::{Member, Principal, Target};
+use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{AdminError, PlanSummary, PreparedWrite, definition::PlanStage};
 use tidegate_model::{
     ErrorCode,
@@ -73,9 +73,8 @@ pub fn is_offered(
         _ if excluded.is_empty() => true,
         None => false,
         Some(principal) => {
-            let is_member = |group: &String| principal.is(&Member::Group(group.to_lowercase()));
-            let is_excluded =
-                excluded.iter().any(is_member) || principal.has_unknown_exclusion(excluded, &[]);
+            let is_excluded = principal.is_excluded_by(excluded)?
+                || principal.has_unknown_exclusion(excluded, &[]);
             !is_excluded || principal.may(target, Permission::Plan, Action::Update)?
         }
     })

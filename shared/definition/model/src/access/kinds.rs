@@ -44,6 +44,7 @@ pub const GROUP: PlainKind = PlainKind {
     validate: |spec| {
         validate(spec, user_group::SHAPE, |at| {
             at.text("apiRole", ROLE_NAME_BYTES_MAX);
+            at.is_set(user_group::requiresMapping);
         })
     },
 };
@@ -149,6 +150,12 @@ pub fn default_api_role(group: &Value) -> String {
     role.as_deref().unwrap_or(USER).to_uppercase()
 }
 
+/// Returns whether the valid document of a group sets `requiresMapping`.
+#[must_use]
+pub fn requires_mapping(group: &Value) -> bool {
+    JsonCursor::root(group, &ViolationCollector::default()).is_set(user_group::requiresMapping)
+}
+
 fn validate(spec: &Value, object: Shape, read: fn(&JsonCursor<'_>)) -> Vec<Violation> {
     let collector = ViolationCollector::default();
     let at = JsonCursor::root(spec, &collector);
@@ -175,6 +182,8 @@ object! {
         description: Text,
         /// The role that the group gets in an API whose definition lists it.
         apiRole: Text.or(USER),
+        /// Whether plans and pages that exclude the group also exclude users of single sign-on whose last login had no mapping for it.
+        requiresMapping: flag(false),
     }
 
     environment {
