@@ -65,7 +65,7 @@ fn a_version_with_wrong_brokers_is_rolled_back_and_a_good_one_completes() -> any
     assert_eq!(status["state"], "completed", "{status:#}");
     assert!(is_served(&client)?);
 
-    // The edge forgets a stopped API, so only its view can tell it of the switch.
+    // The edge forgets a stopped API, so its view must still have the switch and the tags.
     gateway.system.ok(&["stop", "orders"])?;
     eventually("the port to close", TEST_TIMEOUT, || {
         Ok(TcpStream::connect(&client.servers).is_err())

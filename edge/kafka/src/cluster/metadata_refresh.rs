@@ -201,6 +201,16 @@ pub(crate) async fn find_brokers(
     Ok(())
 }
 
+/// Returns the cluster ID that the broker of a connection reports, if any.
+pub(crate) async fn fetch_cluster_id(
+    versions: &ApiVersions,
+    connection: &mut impl RoundTrip,
+) -> Result<Option<String>, RefreshError> {
+    let (_, last) = versions.versions(ApiKey::METADATA).unwrap_or_default();
+    let body = fetch_metadata(connection, last.min(METADATA_VERSION), Vec::new()).await?;
+    Ok(body.text("ClusterId").map(str::to_owned))
+}
+
 /// Caches a `Metadata` response. Returns the ID of the broker at `address`, which sent it, if it
 /// supports `DescribeConfigs`.
 fn apply_metadata(brokers: &mut Brokers, metadata: &Struct, address: &Address) -> Option<i32> {

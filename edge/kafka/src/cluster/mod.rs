@@ -18,7 +18,9 @@ pub(crate) use self::{
     api_versions::{ApiVersions, ClientInfo},
     connection::{BrokerConnection, ConnectError, LazyConnection},
     discovery::{BrokerDiscovery, DiscoveryRequest},
-    metadata_refresh::{RefreshError, find_brokers, resolve_topic_ids, send_request},
+    metadata_refresh::{
+        RefreshError, fetch_cluster_id, find_brokers, resolve_topic_ids, send_request,
+    },
     monitor::monitor,
     state::Cluster,
     topic_lookup::{exceeds_limit, find_leader},

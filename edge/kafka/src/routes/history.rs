@@ -33,9 +33,11 @@ pub(super) struct ClusterHistory(BTreeMap<String, LastCluster>);
 pub(crate) struct LastCluster {
     pub(crate) id: Option<String>,
     pub(crate) switched_ms: Option<u64>,
-    /// Whether a transactional producer without a tag is of a former cluster. That never expires: a producer does not
+    /// Whether a transactional producer without a tag may be of a former cluster. That never expires: it does not
     /// learn that its transaction has timed out there, and can commit at any later time.
     pub(crate) fences_untagged: bool,
+    /// Whether the control plane had turned tags on at the latest check.
+    had_tags: bool,
     /// When `id` replaced another one. Unlike `switched_ms`, it ignores new addresses of the same cluster.
     replaced_ms: Option<u64>,
 }
@@ -86,12 +88,16 @@ impl ClusterHistory {
     ) -> bool {
         let id = id.map(|it| String::from_iter(it.chars().take(ID_CHARACTERS_MAX)));
         let last = self.0.entry(api.to_owned()).or_default();
-        let stops_fencing = matches!(tags, ProducerTags::Off | ProducerTags::AfterSwitch)
-            && std::mem::take(&mut last.fences_untagged);
+        let has_tags = tags != ProducerTags::Off;
+        let is_toggled = std::mem::replace(&mut last.had_tags, has_tags) != has_tags;
+        if is_toggled && !has_tags {
+            // An older edge has joined since the switch, and its producers have no tags.
+            last.fences_untagged = false;
+        }
         let is_later = switched_ms > last.switched_ms;
         last.switched_ms = last.switched_ms.max(switched_ms);
         if id.is_none() || id == last.id {
-            return is_later || stops_fencing;
+            return is_later || is_toggled;
         }
         if let Some(former) = last.id.as_deref() {
             tracing::warn!(
@@ -104,8 +110,7 @@ impl ClusterHistory {
             last.switched_ms = Some(now_ms()).max(last.switched_ms.map(|it| it.saturating_add(1)));
         }
         last.fences_untagged = match tags {
-            ProducerTags::Off | ProducerTags::AfterSwitch => false,
-            ProducerTags::Issued => last.id.is_some(),
+            ProducerTags::Off | ProducerTags::Issued => last.id.is_some(),
             ProducerTags::Required => last.switched_ms.is_some(),
         };
         // Without a former ID, this is the time of an announced switch.
@@ -136,14 +141,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn untagged_producers_are_fenced_only_if_all_of_this_cluster_have_tags() {
+    fn untagged_producers_are_fenced_from_a_switch_until_an_older_edge_joins() {
         use ProducerTags::{Issued, Off, Required};
 
         for (steps, expected) in [
             ([("a", Off), ("b", Issued), ("b", Issued)], true),
             ([("a", Off), ("a", Issued), ("a", Required)], false),
             // Older edges were running at the switch, or came later.
-            ([("a", Off), ("b", Off), ("b", Issued)], false),
+            ([("a", Off), ("b", Off), ("b", Off)], true),
+            ([("a", Off), ("b", Off), ("b", Issued)], true),
             ([("a", Off), ("b", Required), ("b", Off)], false),
             // The edge has started long after the change.
             ([("b", Required); 3], true),

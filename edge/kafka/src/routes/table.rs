@@ -147,15 +147,13 @@ impl KafkaApi {
 
     /// Whether its clients may come from another cluster, or go to one.
     pub(crate) fn has_other_clusters(&self) -> bool {
-        self.endpoint_count > 1 || self.switched_ms.is_some() || self.tags_producers()
+        self.endpoint_count > 1
+            || self.switched_ms.is_some()
+            || (self.cluster.has_expression && self.tags_producers())
     }
 
     pub(crate) fn tags_producers(&self) -> bool {
-        match self.producer_tags {
-            ProducerTags::Off => false,
-            ProducerTags::AfterSwitch => self.switched_ms.is_some(),
-            ProducerTags::Issued | ProducerTags::Required => true,
-        }
+        self.producer_tags != ProducerTags::Off
     }
 
     /// Returns true if clients admitted by `other` under `plan` would authenticate with the same
@@ -166,7 +164,6 @@ impl KafkaApi {
         let has_same_security = || self.security(plan) == other.security(plan);
         Arc::ptr_eq(&self.cluster, &other.cluster)
             && self.switched_ms == other.switched_ms
-            && self.tags_producers() == other.tags_producers()
             && self.host == other.host
             && self.port == other.port
             && (self.fingerprint == other.fingerprint

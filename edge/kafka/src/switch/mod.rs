@@ -14,17 +14,13 @@ pub(crate) use self::{
     leader_epochs::{clear_assumed_epochs, hide_leader_epochs},
     producers::{replace_producer_id, translate_producer_ids},
     share_fetches::reject_topic_ids,
-    transactions::{Issuer, ProducerTag},
+    transactions::{Issuer, ProducerTag, Transactions, is_transactional},
 };
 
 /// What one connection remembers.
 #[derive(Debug, Default)]
 pub(crate) struct SwitchState {
     pub(crate) sequences: Sequences,
-    /// The correlation ID of the latest `InitProducerId` request, unless it has a transactional ID.
-    pub(crate) new_producer: Option<i32>,
-    /// Whether a transactional producer has been initialised on it, so that its transactions begin in this cluster.
-    pub(crate) has_initialised_transactions: bool,
     /// Whether a gap in sequence numbers has been logged.
     pub(crate) has_warned: bool,
 }

@@ -31,6 +31,32 @@ pub(crate) enum Issuer {
     Untagged,
 }
 
+/// What a connection knows from its first transactional request on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Transactions {
+    /// That of its own broker's cluster.
+    pub(crate) tag: ProducerTag,
+    /// Whether that broker rejects a batch whose tag an older edge has left in place. Any other would acknowledge it, and
+    /// never commit it.
+    pub(crate) is_verified_by_broker: bool,
+    /// Whether a producer has been initialised on it, so that its transactions begin in this cluster.
+    pub(crate) is_initialised: bool,
+}
+
+/// Whether a request comes from a transactional producer.
+pub(crate) fn is_transactional(head: &RequestHead, frame: &Bytes) -> bool {
+    match head.key {
+        ApiKey::PRODUCE | ApiKey::INIT_PRODUCER_ID => {
+            matches!(head.peek(frame, "TransactionalId"), Ok(Some(id)) if id.as_text().is_some())
+        }
+        ApiKey::ADD_PARTITIONS_TO_TXN
+        | ApiKey::ADD_OFFSETS_TO_TXN
+        | ApiKey::TXN_OFFSET_COMMIT
+        | ApiKey::END_TXN => true,
+        _ => false,
+    }
+}
+
 impl ProducerTag {
     pub(crate) fn of(cluster_id: Option<&str>) -> Self {
         Self(digest(cluster_id.unwrap_or_default().bytes()) & DIGEST)
@@ -51,15 +77,8 @@ impl ProducerTag {
 impl Issuer {
     /// Returns the issuer of a transactional request's producer ID, and the body without tags; `None` for other requests.
     pub(crate) fn take(head: &RequestHead, frame: &Bytes) -> Option<(Self, Struct)> {
-        match head.key {
-            ApiKey::PRODUCE | ApiKey::INIT_PRODUCER_ID => {
-                head.peek(frame, "TransactionalId").ok()??.as_text()?;
-            }
-            ApiKey::ADD_PARTITIONS_TO_TXN
-            | ApiKey::ADD_OFFSETS_TO_TXN
-            | ApiKey::TXN_OFFSET_COMMIT
-            | ApiKey::END_TXN => {}
-            _ => return None,
+        if !is_transactional(head, frame) {
+            return None;
         }
         // A transaction needs acknowledgements, and no response may follow a request without them.
         let mut body = head

@@ -34,6 +34,8 @@ pub(crate) struct BrokerMetadata {
     /// Highest supported version of any request.
     pub(crate) newest: i16,
     pub(crate) cluster_id: &'static str,
+    /// False for a broker before Kafka 3.6.
+    pub(crate) verifies_transactions: bool,
 }
 
 /// One end of a connection, frame by frame.
@@ -90,6 +92,7 @@ impl Broker {
             brokers: vec![(7, address)],
             newest: i16::MAX,
             cluster_id: "scripted",
+            verifies_transactions: true,
         }));
         let (sender, connections) = mpsc::unbounded_channel();
         let known = Arc::clone(&about);
@@ -142,7 +145,7 @@ async fn serve_connection(
         let head = RequestHead::read(&frame).unwrap();
         let about = about.lock().unwrap().clone();
         let body = match head.key {
-            ApiKey::API_VERSIONS => versions(head.version, about.newest),
+            ApiKey::API_VERSIONS => versions(head.version, &about),
             ApiKey::METADATA => {
                 let mut body = metadata_of(head.version, &about.brokers);
                 body.set("ClusterId", Value::from(about.cluster_id.to_owned()));
@@ -163,7 +166,7 @@ pub(crate) fn element(body: &Struct, list: &str) -> Struct {
     Struct::blank(field.shape.layout().unwrap())
 }
 
-fn versions(version: i16, newest: i16) -> Struct {
+fn versions(version: i16, about: &BrokerMetadata) -> Struct {
     let layout = layout(Direction::Response, ApiKey::API_VERSIONS, version).unwrap();
     let mut body = Struct::blank(layout);
     let keys = schema::api_keys().map(|key| {
@@ -171,6 +174,10 @@ fn versions(version: i16, newest: i16) -> Struct {
         let (first, last) = schema::versions(key).unwrap();
         // As brokers advertise it, though they support none before 3.
         let first = if key == ApiKey::PRODUCE { 0 } else { first };
+        let newest = match key {
+            ApiKey::ADD_PARTITIONS_TO_TXN if !about.verifies_transactions => 3,
+            _ => about.newest,
+        };
         one.set("ApiKey", Value::Int(key.0.into()));
         one.set("MinVersion", Value::Int(first.into()));
         one.set("MaxVersion", Value::Int(last.min(newest).max(first).into()));

@@ -66,10 +66,6 @@ fn deploy_with_tags(edge: &Edge, api: Json, announces_switch: bool) {
     let mut times =
         SwitchTimes::default().after(std::iter::empty(), |_| announces_switch, now_ms());
     times.producer_tags = ProducerTags::Issued;
-    deploy_with_times(edge, api, times);
-}
-
-fn deploy_with_times(edge: &Edge, api: Json, times: SwitchTimes) {
     let shared = SharedObjects {
         switch_times: [("orders".to_owned(), times)].into(),
         ..SharedObjects::default()
@@ -198,23 +194,27 @@ async fn errors(client: &mut FrameStream, (key, version): (ApiKey, i16)) -> Vec<
     codes
 }
 
-async fn assert_fenced(edge: &Edge, id: i64) {
-    let mut client = FrameStream::connect(edge.port_of("orders")).await;
-    for (key, version) in TRANSACTIONAL {
-        client
-            .send(&request_frame(key, version, 1, |body| fill(body, id)))
-            .await;
-        assert_eq!(
-            errors(&mut client, (key, version)).await,
-            [INVALID_PRODUCER_EPOCH],
-            "{key}"
-        );
+async fn assert_request_is_fenced(
+    connection: &mut Connection,
+    (key, version): (ApiKey, i16),
+    id: i64,
+) {
+    let request = request_frame(key, version, 1, |body| fill(body, id));
+    let (frame, mut codes) = (connection.rejection(&request).await.unwrap(), Vec::new());
+    peek_errors(&frame, key, version, &mut |code| codes.push(code)).unwrap();
+    assert_eq!(codes, [INVALID_PRODUCER_EPOCH], "{key}");
+}
+
+async fn assert_fenced(edge: &Edge, broker: &mut Broker, id: i64) {
+    let mut connection = Connection::open(edge, broker).await;
+    for kind in TRANSACTIONAL {
+        assert_request_is_fenced(&mut connection, kind, id).await;
     }
 }
 
 #[tokio::test]
 async fn a_transactional_producer_can_use_any_edge_but_only_its_own_cluster() {
-    let (mut own, other) = (cluster("first").await, cluster("second").await);
+    let (mut own, mut other) = (cluster("first").await, cluster("second").await);
     let issuing = start(api(&[&own, &other]), None);
     deploy_with_tags(&issuing, api(&[&own, &other]), false);
     let mut connection = Connection::open(&issuing, &mut own).await;
@@ -236,14 +236,15 @@ async fn a_transactional_producer_can_use_any_edge_but_only_its_own_cluster() {
             None => assert_eq!(get(&sent, RECORDS), batch(3)),
         }
     }
-    assert_fenced(&start(api(&[&other, &own]), None), id).await;
+    let elsewhere = start(api(&[&other]), None);
+    assert_fenced(&elsewhere, &mut other, id).await;
 }
 
 #[tokio::test]
 async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() {
     let directory = tempfile::tempdir().unwrap();
     let history = directory.path().join("history");
-    let (old, mut same, other) = (
+    let (old, mut same, mut other) = (
         cluster("first").await,
         cluster("first").await,
         cluster("second").await,
@@ -256,35 +257,33 @@ async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() 
 
     deploy_with_tags(&edge, api(&[&other]), true);
     until_saved(&history, "second").await;
-    assert_fenced(&edge, 3).await;
+    assert_fenced(&edge, &mut other, 3).await;
 }
 
 #[tokio::test]
-async fn after_an_unannounced_switch_a_producer_cannot_write_as_its_successor() {
+async fn after_a_switch_without_tags_a_producer_cannot_write_as_its_successor() {
     let directory = tempfile::tempdir().unwrap();
     let history = directory.path().join("history");
     let (mut old, mut new) = (cluster("first").await, cluster("second").await);
-    let mut times = SwitchTimes::default();
-    times.producer_tags = ProducerTags::AfterSwitch;
     let edge = start(api(&[&old]), Some(&history));
-    deploy_with_times(&edge, api(&[&old]), times.clone());
     until_saved(&history, "first").await;
     let mut connection = Connection::open(&edge, &mut old).await;
     assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
 
-    deploy_with_times(&edge, api(&[&new]), times);
+    edge.deploy(&[api(&[&new])]);
     until_saved(&history, "second").await;
     let mut connection = Connection::open(&edge, &mut new).await;
     let successor = issued_id(&mut connection, INIT, -1).await;
-    assert_fenced(&edge, 3).await;
+    assert_fenced(&edge, &mut new, 3).await;
     assert_eq!(issued_id(&mut connection, END, successor).await, successor);
 }
 
 #[tokio::test]
-async fn without_tags_only_a_producer_that_began_after_the_switch_commits() {
+async fn with_an_old_broker_only_a_producer_that_began_after_the_switch_commits() {
     let directory = tempfile::tempdir().unwrap();
     let history = directory.path().join("history");
     let (old, mut new) = (cluster("first").await, cluster("second").await);
+    new.about.lock().unwrap().verifies_transactions = false;
     let edge = start(api(&[&old]), Some(&history));
     until_saved(&history, "first").await;
     edge.deploy(&[api(&[&new])]);
@@ -294,11 +293,57 @@ async fn without_tags_only_a_producer_that_began_after_the_switch_commits() {
     assert_eq!(issued_id(&mut connection, END, 3).await, 3);
 
     // The former cluster has issued the same ID.
-    let mut client = FrameStream::connect(edge.port_of("orders")).await;
-    client
-        .send(&request_frame(END.0, END.1, 1, |body| fill(body, 3)))
-        .await;
-    assert_eq!(errors(&mut client, END).await, [INVALID_PRODUCER_EPOCH]);
+    let mut former = Connection::open(&edge, &mut new).await;
+    assert_request_is_fenced(&mut former, END, 3).await;
+}
+
+#[tokio::test]
+async fn a_commit_cannot_reach_another_cluster_before_the_edge_has_noticed_it() {
+    let mut broker = cluster("first").await;
+    let edge = start(api(&[&broker]), None);
+    deploy_with_tags(&edge, api(&[&broker]), false);
+    let mut before = Connection::open(&edge, &mut broker).await;
+    let id = issued_id(&mut before, INIT, -1).await;
+
+    let mut after = Connection::open(&edge, &mut broker).await;
+    after.cluster_id = "second";
+    let commit = request_frame(END.0, END.1, 1, |body| fill(body, id));
+    after.rejection(&commit).await;
+}
+
+#[tokio::test]
+async fn a_producer_outlasts_tags_turning_on_and_off_unless_its_records_could_be_lost() {
+    for verifies in [true, false] {
+        let mut broker = cluster("first").await;
+        broker.about.lock().unwrap().verifies_transactions = verifies;
+        let edge = start(api(&[&broker]), None);
+        let mut connection = Connection::open(&edge, &mut broker).await;
+        assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
+
+        // It resumes its commit on another connection.
+        deploy_with_tags(&edge, api(&[&broker]), false);
+        let mut connection = Connection::open(&edge, &mut broker).await;
+        let tagged = issued_id(&mut connection, END, 3).await;
+        assert_ne!(tagged, 3);
+
+        edge.deploy(&[api(&[&broker])]);
+        let mut connection = Connection::open(&edge, &mut broker).await;
+        match verifies {
+            true => assert_eq!(issued_id(&mut connection, END, tagged).await, 3),
+            false => assert_request_is_fenced(&mut connection, END, tagged).await,
+        }
+    }
+}
+
+#[tokio::test]
+async fn with_tags_the_idempotent_producers_of_any_api_get_unique_ids() {
+    let mut broker = cluster("first").await;
+    let edge = start(api(&[&broker]), None);
+    deploy_with_tags(&edge, api(&[&broker]), false);
+    let mut connection = Connection::open(&edge, &mut broker).await;
+    let ask = |body: &mut Struct| body.set("TransactionalId", Value::Null);
+    let (_, body) = connection.exchange(INIT, ask, |_| {}).await;
+    assert!(body.int("ProducerId") >= Some(1 << 62));
 }
 
 #[tokio::test]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use serde_json::{Value as Json, json};
 use tidegate_edge_core::clock::now_ms;
 use tidegate_edge_kafka::KafkaLimits;
@@ -52,6 +53,8 @@ pub(crate) async fn switched(rejoin_period: Duration) -> (Edge, Broker) {
 pub(crate) struct Connection {
     client: FrameStream,
     upstream: FrameStream,
+    /// What the broker reports on this connection.
+    pub(crate) cluster_id: &'static str,
 }
 
 impl Connection {
@@ -60,7 +63,21 @@ impl Connection {
         client.send(&crate::produce(9, 1, 0, 0)).await;
         let mut upstream = broker.accept().await;
         upstream.receive().await.unwrap();
-        Self { client, upstream }
+        let cluster_id = broker.about.lock().unwrap().cluster_id;
+        Self {
+            client,
+            upstream,
+            cluster_id,
+        }
+    }
+
+    /// Returns the edge's own response to a request that must not reach the broker; `None` if it disconnects.
+    pub(crate) async fn rejection(&mut self, request: &[u8]) -> Option<Bytes> {
+        self.client.send(request).await;
+        tokio::select! {
+            frame = self.client.receive() => frame,
+            Some(_) = forwarded(&mut self.upstream, self.cluster_id) => panic!("the broker has got the request"),
+        }
     }
 
     /// Returns the request that the broker gets, and the response that the client gets.
@@ -71,7 +88,9 @@ impl Connection {
         respond: impl FnOnce(&mut Struct),
     ) -> (Struct, Struct) {
         self.client.send(&request_frame(key, version, 1, ask)).await;
-        let frame = self.upstream.receive().await.unwrap();
+        let frame = forwarded(&mut self.upstream, self.cluster_id)
+            .await
+            .unwrap();
         let request = RequestHead::read(&frame)
             .unwrap()
             .read_body(&frame)
@@ -125,6 +144,21 @@ impl Connection {
         assert!(batch.records(1024).is_ok());
         (batch, get(&response, results).as_int().unwrap())
     }
+}
+
+/// Returns the client's next request, and responds if the edge asks for the cluster ID before it.
+async fn forwarded(upstream: &mut FrameStream, cluster_id: &str) -> Option<Bytes> {
+    let frame = upstream.receive().await?;
+    let head = RequestHead::read(&frame).unwrap();
+    if head.key != ApiKey::METADATA || head.correlation != 0 {
+        return Some(frame);
+    }
+    let mut body = metadata(head.version, upstream.0.local_addr().unwrap());
+    body.set("ClusterId", cluster_id.to_owned().into());
+    upstream
+        .send_frame(response(head.key, head.version, 0, &body))
+        .await;
+    upstream.receive().await
 }
 
 /// Sets a field of the only partition of the only topic.
@@ -314,7 +348,7 @@ pub(crate) async fn assert_commit_is_fenced(edge: &Edge, broker: &mut Broker) {
 }
 
 #[tokio::test]
-async fn only_producers_that_can_switch_get_ids_of_the_edge() {
+async fn without_tags_only_producers_that_can_switch_get_ids_of_the_edge() {
     let (mut broker, standby) = (Broker::start().await, Broker::start().await);
     let (one, two) = (api(&[&broker]), api(&[&broker, &standby]));
     let transactional = Value::from("payments".to_owned());

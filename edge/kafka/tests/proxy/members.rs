@@ -128,7 +128,7 @@ impl Group {
                 Struct::blank(layout(Direction::Response, head.key, head.version).unwrap());
             if body.get("Groups").is_some() && head.key != ApiKey::OFFSET_FETCH {
                 set_element(&mut body, "Groups", |group| self.describe(group));
-            } else {
+            } else if head.key != ApiKey::METADATA {
                 self.has_left |=
                     head.key == ApiKey::LEAVE_GROUP || request.int("MemberEpoch") == Some(-1);
                 self.client_id = head.client_id.as_deref().unwrap().to_owned();

@@ -26,7 +26,6 @@ struct Cluster {
     servers: String,
     /// What `servers` reads, if it has an expression.
     values: Option<Vec<Value>>,
-    is_dynamic: bool,
 }
 
 /// What an expression in `bootstrapServers` reads.
@@ -105,13 +104,6 @@ impl KafkaClusters {
     pub fn leaves(&self, old: &Self, tenant: Option<&str>) -> bool {
         let from = old.cluster(tenant);
         from.is_some() && !is_same(from, self.cluster(tenant))
-    }
-
-    /// Whether a client can reach another cluster without a deployment: through another tenant's edge, a secret or a
-    /// fetched value.
-    #[must_use]
-    pub fn has_alternatives(&self) -> bool {
-        self.clusters.len() > 1 || self.clusters.iter().any(|it| it.is_dynamic)
     }
 
     /// Whether [`Self::moves_from`] holds for both versions and one tenant that still has an endpoint.
@@ -195,7 +187,6 @@ impl Cluster {
             endpoint: endpoint.to_owned(),
             values: servers.contains('{').then_some(values),
             servers,
-            is_dynamic,
         }
     }
 

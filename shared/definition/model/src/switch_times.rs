@@ -23,12 +23,9 @@ pub struct SwitchTimes {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProducerTags {
-    /// Producers get their cluster's own IDs.
+    /// An older edge may serve the API. Producers get their cluster's own IDs, until an edge sees another cluster ID.
     #[default]
     Off,
-    /// Producers get tags from an edge that has seen another cluster ID. It fences the others only for a while, because an
-    /// edge that starts later issues none.
-    AfterSwitch,
     /// Producers get tags. An edge fences those without one once it sees another cluster ID.
     Issued,
     /// As `Issued`, after a switch that kept no server. An edge that knows no former cluster ID fences them too.

@@ -13,7 +13,7 @@ use tidegate_state::{level, query};
 use super::{edges::Edges, waves};
 use crate::{
     assets::{ClusterChange, changes_of, cluster_changes},
-    impact::Audience,
+    impact::{Audience, reject_breaking},
 };
 
 /// The most edges that a finding names.
@@ -90,13 +90,17 @@ fn report(
     let audience = Audience::read(write, &change.environment, &api.value, &mut 0)?;
     let kind = change.cause.asset.map_or(Kind::Api, asset_kind);
     let cause = Cause::new(kind.manifest_kind(), &change.cause.id);
+    let is_guarded = write.prepared.impact.guarded.contains(&cause);
     let assessment = write.notices.impacts.entry(cause).or_default();
     for clause in clauses {
-        assessment.add(audience.describe(Finding::new(
-            FindingKind::ClusterChanges,
-            Subject::Api,
-            &clause,
-        )));
+        let can_lose = clause.starts_with(OLDER) || clause == UNRECORDED;
+        let is_breaking = can_lose && change.switch.is_certain();
+        let finding = Finding::new(FindingKind::ClusterChanges, Subject::Api, &clause);
+        assessment.add(audience.describe(finding.breaking(is_breaking)));
+        assessment.needs_allow_breaking |= is_guarded && is_breaking;
+    }
+    if assessment.needs_allow_breaking && !write.prepared.impact.is_preview {
+        reject_breaking(assessment.render().findings.into_iter())?;
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
 //! Finds deployed APIs that run a shared step which cannot work there, that read a missing dictionary, whose topics can move,
-//! or whose tenants are ignored.
+//! whose tenants are ignored, or whose producers get no tags.
 
 use tidegate_control_admin_apis::assets::{
     apis_with_misplaced_steps, apis_with_movable_topics, missing_dictionaries,
@@ -10,9 +10,9 @@ use tidegate_proto::admin::v1::{Finding, finding::Severity};
 use tidegate_state::{StateReader, query};
 
 use super::doctor::{finding, names};
-use crate::tenants::apis_with_ignored_tenants;
+use crate::tenants::{apis_with_ignored_tenants, apis_without_producer_tags};
 
-pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 4], AdminError> {
+pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 5], AdminError> {
     let (mut apis, mut reads, mut movable) = (Vec::new(), Vec::new(), Vec::new());
     let mut ignoring = Vec::new();
     for environment in query::environments(state, None, query::PAGE_MAX)?.items {
@@ -49,6 +49,12 @@ pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 4], Adm
             ignoring,
             "edges of all tenants serve these Kafka APIs, whose `tenants` count from their next deployment at feature level 7",
             "check or remove `tenants`, and run `tidegate deploy`",
+        ),
+        warning(
+            FindingCode::ProducerTagsOff,
+            apis_without_producer_tags(state)?,
+            "producer tags are off, so a switch of clusters can lose the records of a transaction in these Kafka APIs",
+            "upgrade or stop the edges before 0.3.0, and run `tidegate cluster raise-level`; tags then turn on by themselves",
         ),
         (!movable.is_empty()).then(|| {
             let apis = names(movable.iter().map(String::as_str));

@@ -3,9 +3,13 @@
 mod ignored;
 mod notices;
 mod older_edges;
+mod producer_tags;
 mod switch_times;
 
 pub use self::{
-    ignored::apis_with_ignored_tenants, notices::EndpointTenants, older_edges::SwitchOnOlderEdges,
+    ignored::apis_with_ignored_tenants,
+    notices::EndpointTenants,
+    older_edges::SwitchOnOlderEdges,
+    producer_tags::{apis_without_producer_tags, follow_older_edges, update_producer_tags},
     switch_times::PublishSwitchTimes,
 };

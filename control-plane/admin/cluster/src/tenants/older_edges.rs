@@ -15,6 +15,10 @@ use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::{ApiObject, ErrorCode, ObjectKind, edge_requirement, release::numbers};
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{AssetKind, Op, StateReader, op::Deploy, query};
+use tidegate_telemetry::clock::now_ms;
+
+/// An edge that has been disconnected for longer counts as stopped.
+const DISCONNECTED_MS_MAX: u64 = 15 * 60 * 1000;
 
 const KEEPS_CLUSTER: &str = "it would keep the old Kafka cluster while others switch, because it cannot read the API's \
                              new settings: upgrade or stop such edges first, or exclude them with sharding tags";
@@ -160,7 +164,7 @@ fn can_switch(op: &Op) -> bool {
     }
 }
 
-pub(super) fn running_older_edges(directory: Option<&EdgeDirectory>) -> Vec<PeerEdge> {
+fn running_older_edges(directory: Option<&EdgeDirectory>) -> Vec<PeerEdge> {
     let older = |it: &PeerEdge| is_older_and_running(it).then(|| it.clone());
     directory
         .map(|it| it.filter_map_known(older))
@@ -168,7 +172,15 @@ pub(super) fn running_older_edges(directory: Option<&EdgeDirectory>) -> Vec<Peer
 }
 
 fn is_older_and_running(edge: &PeerEdge) -> bool {
-    edge.connected && !edge.stopping && numbers(&edge.version) < numbers("0.3.0")
+    edge.connected && may_serve_as_older(edge)
+}
+
+/// Whether an edge before 0.3.0 may have clients. It keeps serving while it is disconnected.
+pub(super) fn may_serve_as_older(edge: &PeerEdge) -> bool {
+    let is_recent = || now_ms().saturating_sub(edge.last_seen_ms) < DISCONNECTED_MS_MAX;
+    (edge.connected || (!edge.rejected && is_recent()))
+        && !edge.stopping
+        && numbers(&edge.version) < numbers("0.3.0")
 }
 
 fn switches(api: &ClusterVersions) -> bool {
@@ -181,6 +193,18 @@ fn switches(api: &ClusterVersions) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_older_edge_may_serve_for_a_while_after_it_disconnects() {
+        for (last_seen_ms, expected) in [(now_ms(), true), (1, false)] {
+            let edge = PeerEdge {
+                version: "0.2.0".to_owned(),
+                last_seen_ms,
+                ..PeerEdge::default()
+            };
+            assert_eq!(may_serve_as_older(&edge), expected);
+        }
+    }
 
     #[test]
     fn only_a_running_older_edge_holds_up_a_switch() {

@@ -15,19 +15,23 @@ use tidegate_proto::{raft::v1::PeerEdge, sync::v1::Waves};
 use tidegate_state::{EnvironmentId, Op, StateReader, level, op::PutSwitchTimes, query};
 use tidegate_sync::waves::WAVES_KIND;
 
-use super::older_edges::running_older_edges;
+use super::older_edges::may_serve_as_older;
 
 /// The write rule that updates [`SwitchTimes`] in the transaction that switches.
 pub struct PublishSwitchTimes(pub Option<Arc<EdgeDirectory>>);
 
 impl WriteRule for PublishSwitchTimes {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
-        Self::publish(write, || running_older_edges(self.0.as_deref()))
+        let older = |it: &PeerEdge| may_serve_as_older(it).then(|| it.clone());
+        Self::publish(write, || {
+            let edges = self.0.as_deref().map(|it| it.filter_map_known(older));
+            edges.unwrap_or_default()
+        })
     }
 }
 
 impl PublishSwitchTimes {
-    /// Applies the rule. `older` lists the running edges before 0.3.0.
+    /// Applies the rule. `older` lists the edges before 0.3.0 that may be running.
     pub fn publish(
         write: &mut PendingWrite<'_>,
         older: impl FnOnce() -> Vec<PeerEdge>,
@@ -87,8 +91,8 @@ fn reaches_any(
     }))
 }
 
-/// Returns `None` if nothing changes. Older edges neither tag nor translate producer IDs, so beside them no producer gets
-/// a tag, and the loss of only some servers is no switch.
+/// Returns `None` if nothing changes. Older edges neither tag nor translate producer IDs, so beside them tags are
+/// off, and the loss of only some servers is no switch.
 fn new_times(
     state: &dyn StateReader,
     ops: &[Op],
@@ -131,15 +135,12 @@ fn new_times(
     let named = Vec::from_iter(all.flat_map(|it| it.tenants()));
     let mut new = old.after(named.iter().copied(), moves, now_ms);
     let is_certain = named.iter().copied().map(Some).chain([None]).any(leaves);
-    let mut after = versions.after.iter().flatten();
     new.producer_tags = if has_older_edges {
         ProducerTags::Off
     } else if is_certain || old.producer_tags == ProducerTags::Required {
         ProducerTags::Required
-    } else if new.has_switch() || after.any(|it| it.has_alternatives()) {
-        ProducerTags::Issued
     } else {
-        ProducerTags::AfterSwitch
+        ProducerTags::Issued
     };
     Ok((new != old).then_some(new))
 }

@@ -6,7 +6,8 @@ use prost::Message as _;
 use serde_json::{Value, json};
 use tidegate_control_admin_apis::apis::state_change;
 use tidegate_control_admin_cluster::tenants::{
-    PublishSwitchTimes, SwitchOnOlderEdges, apis_with_ignored_tenants,
+    PublishSwitchTimes, SwitchOnOlderEdges, apis_with_ignored_tenants, apis_without_producer_tags,
+    update_producer_tags,
 };
 use tidegate_control_admin_core::{
     AdminError, Call, PendingWrite, PreparedWrite, WriteRule, lookup,
@@ -14,7 +15,7 @@ use tidegate_control_admin_core::{
 use tidegate_control_distribution::rollouts::{Rollout, TenantWaves};
 use tidegate_model::{ProducerTags, SwitchTimes, edge_requirement};
 use tidegate_proto::{
-    admin::v1::ApplyResult,
+    admin::v1::{ApplyRequest, ApplyResult},
     raft::v1::PeerEdge,
     sync::v1::{TenantSelector, Wave, Waves},
 };
@@ -26,6 +27,7 @@ use tidegate_state::{
 
 use super::{
     cluster::{ADMIN, Cluster, ENV, dictionary, manifest, with},
+    impact::breaking,
     moved_topics::warns,
     rules::assert_rejected,
 };
@@ -540,11 +542,11 @@ fn no_rollback_leaves_an_older_edge_on_another_cluster() {
 
 #[test]
 fn producers_get_tags_only_where_no_older_edge_serves_them() {
-    use ProducerTags::{AfterSwitch, Issued, Off, Required};
+    use ProducerTags::{Issued, Off, Required};
 
     // Each pair has the tags, and whether a switch is announced.
     for (old, new, alone, beside_older) in [
-        ("a", "a+b", (AfterSwitch, false), (Off, false)),
+        ("a", "a+b", (Issued, false), (Off, false)),
         ("a+b", "a", (Issued, true), (Off, false)),
         ("a", "b", (Required, true), (Off, true)),
         ("a", "a b", (Issued, false), (Off, false)),
@@ -563,6 +565,60 @@ fn producers_get_tags_only_where_no_older_edge_serves_them() {
             );
         }
     }
+}
+
+#[test]
+fn tags_follow_the_level_and_the_older_edges_without_a_deployment() {
+    let has_tags_after = |cluster: &mut Cluster, older: &[PeerEdge], is_complete: bool| {
+        let write = update_producer_tags(&cluster.state, older, is_complete).unwrap();
+        if !write.ops.is_empty() {
+            cluster.commit(ADMIN, write).unwrap();
+        }
+        let next = update_producer_tags(&cluster.state, older, is_complete).unwrap();
+        assert!(next.ops.is_empty());
+        apis_without_producer_tags(&cluster.state)
+            .unwrap()
+            .is_empty()
+    };
+    let older = [PeerEdge {
+        environment: ENV.as_str().to_owned(),
+        ..PeerEdge::default()
+    }];
+    let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
+    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
+    assert!(!has_tags_after(&mut cluster, &[], true));
+    cluster.raise_level();
+    assert!(!has_tags_after(&mut cluster, &older, true));
+    assert!(!has_tags_after(&mut cluster, &[], false));
+    assert!(has_tags_after(&mut cluster, &[], true));
+
+    cluster.deploy(ADMIN, &[orders("b")]).unwrap();
+    assert!(!has_tags_after(&mut cluster, &older, false));
+    assert_eq!(switch_times(&cluster), Some([Some(0); 3]));
+}
+
+#[test]
+fn a_switch_without_tags_is_breaking() {
+    let v2 = |endpoints: &str| [with(orders(endpoints), "apiVersion", "tidegate/v2")];
+    let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
+    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
+    assert!(breaking(cluster.deploy(ADMIN, &[orders("a+b")])).is_empty());
+    assert_eq!(
+        breaking(cluster.deploy(ADMIN, &[orders("c")])),
+        ["cluster-changes"]
+    );
+    cluster.raise_level();
+    assert!(breaking(cluster.deploy(ADMIN, &[orders("d")])).is_empty());
+
+    // The cluster's own rule knows no edges, so only the level can make a switch breaking.
+    let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
+    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
+    assert_rejected(cluster.draft(ADMIN, &v2("b")), "--allow-breaking");
+    let allowed = ApplyRequest {
+        allow_breaking: true,
+        ..ApplyRequest::default()
+    };
+    cluster.apply(ADMIN, &v2("b"), allowed).unwrap();
 }
 
 #[test]

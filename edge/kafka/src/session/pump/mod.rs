@@ -21,6 +21,7 @@ mod run;
 mod spans;
 mod streaming;
 mod switch;
+mod transactions;
 mod waking;
 
 pub(super) use self::run::{Ends, Pump, Renewal};

@@ -169,6 +169,9 @@ impl RequestLoop<'_, '_> {
         let head = RequestHead::read(&frame).map_err(|_unreadable| CloseReason::Unreadable)?;
         pump.cells.record_request(head.key, frame.len());
         let now_ms = pump.api.worker.services.time_and_random.now_ms();
+        if pump.begins_transactions(&head, &frame) && self.authentication.admits(now_ms) {
+            Box::pin(self.identify_cluster(outbox)).await?;
+        }
         match head.key {
             ApiKey::API_VERSIONS => self.respond_api_versions(&head, &frame).await,
             ApiKey::SASL_HANDSHAKE | ApiKey::SASL_AUTHENTICATE => {
@@ -204,6 +207,13 @@ impl RequestLoop<'_, '_> {
         if self.renew(&mut Outbox::default()).await.is_ok() {
             pump.remove_members(&destination, self.side_channel()).await;
         }
+    }
+
+    async fn identify_cluster(&mut self, outbox: &mut Outbox) -> Result<(), CloseReason> {
+        self.renew(outbox).await?;
+        self.flush(outbox).await?;
+        let pump = self.pump;
+        pump.identify_cluster(self.side_channel()).await
     }
 
     async fn forward_for_member(

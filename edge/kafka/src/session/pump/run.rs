@@ -41,7 +41,7 @@ use crate::{
         server::{CLOSE_TIMEOUT, ClientConnection, Server},
     },
     sessions::KafkaSession,
-    switch::SwitchState,
+    switch::{SwitchState, Transactions},
     throttle::Throttle,
     usage,
 };
@@ -72,6 +72,10 @@ pub(in crate::session) struct Pump<'s> {
     pub(super) epoch_tag: Cell<Option<(i32, EpochTag)>>,
     /// `None` if the API knows only one cluster.
     pub(super) switch: Option<Box<RefCell<SwitchState>>>,
+    /// `None` before the first transactional request.
+    pub(super) transactions: Cell<Option<Transactions>>,
+    /// The correlation ID of the latest `InitProducerId` request, unless it has a transactional ID.
+    pub(super) new_producer: Cell<Option<i32>>,
     /// The broker that the client has asked for, if another one serves the connection.
     pub(in crate::session) missing_node: Option<i32>,
     /// The fingerprint of the latest version that renames like this connection.
@@ -169,6 +173,8 @@ impl<'s> Pump<'s> {
             members: RefCell::default(),
             epoch_tag: Cell::default(),
             switch: advertised.api.has_other_clusters().then(Box::default),
+            transactions: Cell::default(),
+            new_producer: Cell::default(),
             missing_node: None,
             same_names_in: Cell::new(advertised.api.fingerprint),
             advertised,

@@ -8,16 +8,15 @@ use tidegate_kafka_codec::{
     ApiKey, Frame, RequestHead, Struct, Value, error_response, peek_response, request, response,
     response_body, typed::ResponseError,
 };
-use tidegate_kafka_rewrite::{PendingRequest, RequestAction};
-use tidegate_model::ProducerTags;
+use tidegate_kafka_rewrite::PendingRequest;
 
 use super::run::Pump;
 use crate::{
     close_reason::CloseReason,
     cluster::resolve_topic_ids,
     switch::{
-        Issuer, ProducerTag, clear_assumed_epochs, hide_leader_epochs, reject_topic_ids,
-        replace_producer_id, translate_producer_ids,
+        clear_assumed_epochs, hide_leader_epochs, reject_topic_ids, replace_producer_id,
+        translate_producer_ids,
     },
 };
 
@@ -84,66 +83,11 @@ impl Pump<'_> {
         Ok(false)
     }
 
-    /// Rewrites a transactional request without its [`ProducerTag`], or fences a producer of another cluster. Returns
-    /// `None` if neither applies. An API that issues no tags can still get them.
-    pub(super) fn rewrite_transactional(
-        &self,
-        head: &RequestHead,
-        frame: &Bytes,
-    ) -> Option<RequestAction> {
-        let (issuer, body) = Issuer::take(head, frame)?;
-        let api = &self.advertised.api;
-        let error = match issuer {
-            Issuer::Untagged if !self.fences_untagged(&body) => return None,
-            Issuer::Tagged(_) if !api.cluster.is_identified() => match head.key {
-                ApiKey::PRODUCE => ResponseError::NotLeaderOrFollower,
-                _ => ResponseError::NotCoordinator,
-            },
-            Issuer::Tagged(tag) if tag == self.producer_tag() => {
-                let frame = request(head, &body).content();
-                let head = RequestHead::read(&frame).ok()?;
-                return Some(self.rewriter.borrow_mut().request(&head, frame));
-            }
-            _ => {
-                tracing::info!(
-                    client = %self.session.remote,
-                    tidegate.api.id = api.id.as_str(),
-                    "fencing a transactional Kafka producer of another cluster"
-                );
-                // Unlike `PRODUCER_FENCED`, all versions of these requests have it.
-                ResponseError::InvalidProducerEpoch
-            }
-        };
-        let body = error_response(head.key, head.version, &body, error.code())?;
-        let frame = response(head.key, head.version, head.correlation, &body);
-        Some(RequestAction::Respond(frame))
-    }
-
-    fn producer_tag(&self) -> ProducerTag {
-        ProducerTag::of(self.advertised.api.cluster.id().as_deref())
-    }
-
-    /// Where producers of this cluster can lack tags too, only the connection tells them apart: a producer sends
-    /// `InitProducerId` and its commits to the same coordinator.
-    fn fences_untagged(&self, request: &Struct) -> bool {
-        let api = &self.advertised.api;
-        let is_initialised = self
-            .switch
-            .as_ref()
-            .is_some_and(|it| it.borrow().has_initialised_transactions);
-        let is_unknown_commit =
-            !is_initialised && request.get("Committed") == Some(&Value::Bool(true));
-        let expects_tag = api.tags_producers() && api.switched_ms.is_some();
-        if !expects_tag && !is_unknown_commit {
-            return false;
-        }
-        let last = self.server.live.check_cluster(api.id.as_str());
-        let is_suspect = is_unknown_commit || api.producer_tags == ProducerTags::AfterSwitch;
-        (expects_tag && last.fences_untagged) || (is_suspect && last.may_have_split_transactions())
-    }
-
     /// Adapts a request that is ready for the broker.
     pub(super) fn adapt_request(&self, pending: &PendingRequest, frame: Frame) -> Frame {
+        if pending.key == ApiKey::INIT_PRODUCER_ID {
+            self.record_new_producer(&frame.content());
+        }
         let Some(switch) = self.switch.as_ref().filter(|_| pending.expects_response) else {
             return frame;
         };
@@ -162,16 +106,21 @@ impl Pump<'_> {
                 clear_assumed_epochs(body);
                 true
             }),
-            ApiKey::INIT_PRODUCER_ID => edit_request(&frame, |body| {
-                let is_transactional = body.text("TransactionalId").is_some();
-                let mut switch = switch.borrow_mut();
-                switch.has_initialised_transactions |= is_transactional;
-                switch.new_producer = (!is_transactional).then_some(pending.correlation);
-                false
-            }),
             _ => None,
         };
         edited.unwrap_or(frame)
+    }
+
+    fn adapt_producer_id(&self, pending: &PendingRequest, frame: &mut Bytes) {
+        let is_idempotent = pending.key == ApiKey::INIT_PRODUCER_ID
+            && self.new_producer.get() == Some(pending.correlation);
+        if is_idempotent {
+            if self.switch.is_some() || self.are_tags_on() {
+                edit_response(pending, frame, replace_producer_id);
+            }
+        } else if let Some(tag) = self.issued_tag() {
+            edit_response(pending, frame, |body| tag.add_to(body));
+        }
     }
 
     /// Adapts a broker's response.
@@ -186,6 +135,9 @@ impl Pump<'_> {
             api.cluster.learn_id(id);
             self.server.live.check_cluster(api.id.as_str());
         }
+        if matches!(pending.key, ApiKey::INIT_PRODUCER_ID | ApiKey::END_TXN) {
+            self.adapt_producer_id(pending, frame);
+        }
         let Some(switch) = &self.switch else {
             return;
         };
@@ -193,12 +145,6 @@ impl Pump<'_> {
         match pending.key {
             ApiKey::METADATA if self.advertised.follows_switch() => {
                 edit_response(pending, frame, hide_leader_epochs);
-            }
-            ApiKey::INIT_PRODUCER_ID if switch.new_producer == Some(pending.correlation) => {
-                edit_response(pending, frame, replace_producer_id);
-            }
-            ApiKey::INIT_PRODUCER_ID | ApiKey::END_TXN if api.tags_producers() => {
-                edit_response(pending, frame, |body| self.producer_tag().add_to(body));
             }
             ApiKey::PRODUCE if switch.sequences.awaits(pending.correlation) => {
                 edit_response(pending, frame, |body| {

@@ -1,0 +1,131 @@
+//! Tags the transactional producers of a connection, and fences those that may be of another cluster.
+
+use bytes::Bytes;
+use tidegate_edge_kafka_client::login::RoundTrip;
+use tidegate_kafka_codec::{
+    ApiKey, RequestHead, Struct, Value, error_response, request, response, typed::ResponseError,
+};
+use tidegate_kafka_rewrite::RequestAction;
+
+use super::run::Pump;
+use crate::{
+    close_reason::CloseReason,
+    cluster::fetch_cluster_id,
+    switch::{Issuer, ProducerTag, Transactions, is_transactional},
+};
+
+/// The version of `AddPartitionsToTxn` with which a broker verifies that a batch belongs to a transaction (KIP-890).
+const VERIFICATION_VERSION: i16 = 4;
+
+impl Pump<'_> {
+    /// Whether this is the connection's first transactional request, which needs [`Self::identify_cluster`].
+    pub(super) fn begins_transactions(&self, head: &RequestHead, frame: &Bytes) -> bool {
+        self.transactions.get().is_none() && is_transactional(head, frame)
+    }
+
+    /// Asks the connection's own broker for its cluster ID, because DNS can have led it to another cluster since the
+    /// edge last asked. Fails if that begins a switch.
+    pub(super) async fn identify_cluster(
+        &self,
+        mut connection: impl RoundTrip,
+    ) -> Result<(), CloseReason> {
+        let api = &self.advertised.api;
+        let versions = api.cluster.api_versions(self.node).await;
+        let versions = versions.ok_or(CloseReason::ClusterUnreachable)?;
+        let id = fetch_cluster_id(&versions, &mut connection).await;
+        let id = id.map_err(|_broken| CloseReason::ClusterBroken)?;
+        if let Some(id) = &id {
+            api.cluster.learn_id(id);
+        }
+        if self.server.live.check_cluster(api.id.as_str()).switched_ms > api.switched_ms {
+            return Err(CloseReason::Replaced);
+        }
+        let range = versions.versions(ApiKey::ADD_PARTITIONS_TO_TXN);
+        self.transactions.set(Some(Transactions {
+            tag: ProducerTag::of(id.as_deref()),
+            is_verified_by_broker: range.is_some_and(|(_, last)| last >= VERIFICATION_VERSION),
+            is_initialised: false,
+        }));
+        Ok(())
+    }
+
+    /// Notes an `InitProducerId` request that goes to the broker.
+    pub(super) fn record_new_producer(&self, frame: &Bytes) {
+        let head = RequestHead::read(frame).ok();
+        let idempotent = head.filter(|head| !is_transactional(head, frame));
+        self.new_producer.set(idempotent.map(|it| it.correlation));
+        if let Some(mut own) = self.transactions.get() {
+            own.is_initialised |= self.new_producer.get().is_none();
+            self.transactions.set(Some(own));
+        }
+    }
+
+    /// Reads the newest configuration, so that no client has to reconnect when tags turn on or off.
+    pub(super) fn are_tags_on(&self) -> bool {
+        let (own, routes) = (&self.advertised.api, self.server.live.load());
+        routes.api(own.id.as_str()).unwrap_or(own).tags_producers()
+    }
+
+    /// Returns the tag for a new producer. After a switch it gets one even beside older edges, because nothing else tells
+    /// its batches from those of its predecessor.
+    pub(super) fn issued_tag(&self) -> Option<ProducerTag> {
+        let own = self.transactions.get()?;
+        (self.are_tags_on() || self.requires_tags(own)).then_some(own.tag)
+    }
+
+    /// Rewrites a transactional request without its tag, or fences its producer. Returns `None` if neither applies.
+    pub(super) fn rewrite_transactional(
+        &self,
+        head: &RequestHead,
+        frame: &Bytes,
+    ) -> Option<RequestAction> {
+        let own = self.transactions.get()?;
+        let (issuer, body) = Issuer::take(head, frame)?;
+        let reason = match issuer {
+            Issuer::Untagged if self.requires_tags(own) || self.is_suspect_commit(own, &body) => {
+                "it began before a switch of clusters, or on an edge that issues no tags"
+            }
+            Issuer::Untagged => return None,
+            Issuer::Tagged(tag) if tag != own.tag => "it began in another cluster",
+            Issuer::Tagged(_) if !self.are_tags_safe(own) => {
+                "an edge before 0.3.0 may have forwarded its records with their tag"
+            }
+            Issuer::Tagged(_) => {
+                let frame = request(head, &body).content();
+                let head = RequestHead::read(&frame).ok()?;
+                return Some(self.rewriter.borrow_mut().request(&head, frame));
+            }
+        };
+        tracing::info!(
+            client = %self.session.remote,
+            tidegate.api.id = self.advertised.api.id.as_str(),
+            reason,
+            "fencing a transactional Kafka producer"
+        );
+        // Unlike `PRODUCER_FENCED`, all versions of these requests have it.
+        let code = ResponseError::InvalidProducerEpoch.code();
+        let body = error_response(head.key, head.version, &body, code)?;
+        let frame = response(head.key, head.version, head.correlation, &body);
+        Some(RequestAction::Respond(frame))
+    }
+
+    fn are_tags_safe(&self, own: Transactions) -> bool {
+        own.is_verified_by_broker || self.are_tags_on()
+    }
+
+    fn requires_tags(&self, own: Transactions) -> bool {
+        let (api, live) = (&self.advertised.api, &self.server.live);
+        api.switched_ms.is_some()
+            && self.are_tags_safe(own)
+            && live.check_cluster(api.id.as_str()).fences_untagged
+    }
+
+    /// Where producers of this cluster can lack tags too, only the connection tells them apart: a producer sends
+    /// `InitProducerId` and its commits to the same coordinator.
+    fn is_suspect_commit(&self, own: Transactions, request: &Struct) -> bool {
+        let (api, live) = (self.advertised.api.id.as_str(), &self.server.live);
+        !own.is_initialised
+            && request.get("Committed") == Some(&Value::Bool(true))
+            && live.check_cluster(api).may_have_split_transactions()
+    }
+}
