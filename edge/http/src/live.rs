@@ -6,7 +6,7 @@ use arc_swap::ArcSwapOption;
 use tidegate_edge_core::{
     clock::now_ms,
     discovery::{CompiledGroup, DiscoveredGroup},
-    watch::{CheckedEndpoint, EjectionReport, WatchChanges, WatchSource, Watched},
+    watch::{CheckedEndpoint, EjectionReport, Superseded, WatchChanges, WatchSource, Watched},
 };
 use tokio::sync::watch;
 
@@ -20,6 +20,7 @@ use crate::{compile::CompiledSnapshot, endpoint::HttpEndpointFactory};
 pub struct LiveConfig {
     active: ArcSwapOption<CompiledSnapshot>,
     changes: watch::Sender<()>,
+    superseded: Superseded<CompiledSnapshot>,
 }
 
 impl LiveConfig {
@@ -32,6 +33,9 @@ impl LiveConfig {
     /// Activates a configuration and returns the previous one.
     pub fn store(&self, snapshot: Arc<CompiledSnapshot>) -> Option<Arc<CompiledSnapshot>> {
         let previous = self.active.swap(Some(snapshot));
+        if let Some(previous) = &previous {
+            self.superseded.push(previous);
+        }
         self.changes.send_replace(());
         previous
     }
@@ -70,6 +74,18 @@ impl WatchSource for LiveConfig {
         let mut groups = collect_groups(self, DiscoveredGroup::of);
         groups.extend(self.load().iter().flat_map(|it| it.rule_groups(None)));
         groups
+    }
+
+    fn take_skipped(&self, seen: Option<&(dyn Any + Send + Sync)>) -> Vec<DiscoveredGroup> {
+        let skipped = self.superseded.take(seen);
+        let Some(active) = self.load() else {
+            return Vec::new();
+        };
+        // A group that `active` still has gets its task from that, or from the next call.
+        let changes = skipped
+            .iter()
+            .filter_map(|it| self.changes(&**it, &*active));
+        changes.flat_map(|it| it.removed.discovered).collect()
     }
 
     fn checked(&self) -> Vec<CheckedEndpoint> {

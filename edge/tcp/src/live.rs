@@ -5,11 +5,11 @@ use std::{any::Any, sync::Arc};
 use arc_swap::{ArcSwap, Guard};
 use tidegate_edge_core::{
     discovery::DiscoveredGroup,
-    watch::{CheckedEndpoint, WatchSource},
+    watch::{CheckedEndpoint, Superseded, WatchSource},
 };
 use tokio::sync::watch;
 
-use crate::routes::Routes;
+use crate::routes::{Routes, TcpApi};
 
 /// The active configuration. A connection keeps the one it started with, until its API is
 /// undeployed.
@@ -17,6 +17,8 @@ use crate::routes::Routes;
 pub struct LiveTcpConfig {
     active: ArcSwap<Routes>,
     changes: watch::Sender<()>,
+    /// Only those that were warming. A connection keeps its API alive, but not the rest of its configuration.
+    superseded: Superseded<TcpApi>,
 }
 
 impl LiveTcpConfig {
@@ -30,6 +32,9 @@ impl LiveTcpConfig {
     pub fn store(&self, routes: Arc<Routes>) {
         let now = Arc::clone(&routes);
         let before = self.active.swap(routes);
+        for api in before.apis().filter(|api| api.group.is_warming()) {
+            self.superseded.push(api);
+        }
         self.changes.send_replace(());
         for api in before.apis() {
             if now.api(api.id.as_str()).is_none() {
@@ -57,6 +62,12 @@ impl WatchSource for LiveTcpConfig {
     fn discovered(&self) -> Vec<DiscoveredGroup> {
         let routes = self.load();
         let apis = routes.apis();
+        apis.filter_map(|api| DiscoveredGroup::of(api.id.as_str(), &api.group))
+            .collect()
+    }
+
+    fn take_skipped(&self, _seen: Option<&(dyn Any + Send + Sync)>) -> Vec<DiscoveredGroup> {
+        let apis = self.superseded.take(None).into_iter();
         apis.filter_map(|api| DiscoveredGroup::of(api.id.as_str(), &api.group))
             .collect()
     }

@@ -8,6 +8,7 @@ mod analytics;
 pub mod discovery_report;
 pub mod health_report;
 mod readiness;
+mod superseded;
 mod thread;
 mod watched;
 
@@ -15,6 +16,7 @@ pub use self::{
     discovery_report::DiscoveryMetrics,
     health_report::{CheckedEndpoint, EndpointReport, HealthMetrics},
     readiness::InitialDiscovery,
+    superseded::Superseded,
     thread::EndpointWatcher,
     watched::{EjectionReport, WatchChanges, WatchSource, Watched},
 };

@@ -193,6 +193,8 @@ async fn reconcile_loop(
             () = activated.notified() => false,
         };
         for (plane, state) in watched.iter().zip(&mut states) {
+            // First, so that all of them are older than `active`.
+            let skipped = plane.take_skipped(state.config.as_deref());
             let active = plane.active_config();
             if is_changed || !state.is_for(active.as_ref()) {
                 let before = std::mem::replace(&mut state.config, active);
@@ -203,7 +205,22 @@ async fn reconcile_loop(
                     &shared,
                 );
             }
+            warm_skipped(skipped, &state.tasks, &shared);
         }
+    }
+}
+
+/// Runs the first query of groups that came and went between two rounds. Clients that arrived meanwhile wait for it.
+fn warm_skipped(mut groups: Vec<DiscoveredGroup>, running: &Tasks, shared: &Shared) {
+    groups.retain(|it| {
+        !it.discovery.warmed().initialized() && !running.discoveries.contains_key(&it.identity())
+    });
+    groups.sort_by_key(DiscoveredGroup::identity);
+    groups.dedup_by_key(|it| it.identity());
+    for group in groups {
+        let stop = CancellationToken::new();
+        stop.cancel();
+        spawn_discovery(group, shared, stop);
     }
 }
 

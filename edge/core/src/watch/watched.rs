@@ -54,6 +54,12 @@ pub trait WatchSource: Debug + Send + Sync {
     /// Returns the active configuration's groups that use discovery.
     fn discovered(&self) -> Vec<DiscoveredGroup>;
 
+    /// Returns the discovered groups of the configurations that were replaced since the last call and are still in use. It
+    /// omits the one that the watcher has `seen`.
+    fn take_skipped(&self, _seen: Option<&(dyn Any + Send + Sync)>) -> Vec<DiscoveredGroup> {
+        Vec::new()
+    }
+
     /// Returns the active configuration's health-checked endpoints.
     fn checked(&self) -> Vec<CheckedEndpoint>;
 

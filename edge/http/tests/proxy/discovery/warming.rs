@@ -6,15 +6,22 @@ use std::{
 };
 
 use serde_json::json;
-use tidegate_edge_core::watch::{InitialDiscovery, discovery_report::report};
-use tidegate_edge_testkit::definition::api;
+use tidegate_edge_core::watch::{
+    EndpointWatcher, InitialDiscovery, WatchSource as _, discovery_report::report,
+};
+use tidegate_edge_http::{LiveConfig, compile::compile};
+use tidegate_edge_testkit::definition::{api, object, snapshot};
 
 use super::{
     fake_server::serve,
     kubernetes::Cluster,
     support::{discovered, wait_until},
 };
-use crate::{client::get, edge::Edge, upstream::Upstream};
+use crate::{
+    client::get,
+    edge::{Edge, node},
+    upstream::Upstream,
+};
 
 fn readiness(edge: &Edge) -> InitialDiscovery {
     let readiness = InitialDiscovery::default();
@@ -51,4 +58,18 @@ fn a_silent_source_is_reported_and_blocks_nothing_for_ever() {
     let (readiness, now) = (readiness(&edge), Instant::now());
     assert!(!readiness.is_complete(now));
     assert!(readiness.is_complete(now + Duration::from_secs(15)));
+}
+
+#[test]
+fn a_configuration_that_the_watcher_skips_gets_its_endpoints() {
+    let (cluster, live) = (Cluster::start(), Arc::new(LiveConfig::new()));
+    let activate = |apis| {
+        let compiled = compile(&snapshot(1, apis, Vec::new()), None, &node());
+        live.store(Arc::new(compiled.snapshot))
+    };
+    activate(vec![object(cluster.api())]);
+    let groups = live.discovered();
+    let _held_by_a_request = activate(Vec::new());
+    let _watcher = EndpointWatcher::start(vec![Arc::clone(&live) as Arc<_>]).unwrap();
+    wait_until("it is loaded", || groups[0].is_loaded());
 }
