@@ -1,6 +1,6 @@
 //! Translates the matches of a rule.
 
-use tidegate_model::gateway::{Match, PathMatch, ValueMatch, compile_regex};
+use tidegate_model::gateway::{GrpcLengths, Match, PathMatch, ValueMatch, compile_regex};
 
 use crate::{
     objects::route::{GrpcMethod, MatchSpec, MatchType, MethodSpec, PathSpec, ValueSpec},
@@ -15,7 +15,12 @@ pub(super) fn translate(spec: &MatchSpec) -> Result<Match, Cause> {
         Some(MethodSpec::Http(method)) => (http_path(&spec.path)?, Some(method.clone())),
         None => (http_path(&spec.path)?, None),
     };
+    let grpc = match (&spec.method, &path) {
+        (Some(MethodSpec::Grpc(method)), PathMatch::Regex(_)) => Some(grpc_lengths(method)),
+        _ => None,
+    };
     let translated = Match {
+        grpc,
         path,
         method,
         headers: values(&spec.headers, str::eq_ignore_ascii_case)?,
@@ -53,12 +58,14 @@ fn grpc_path(spec: &GrpcMethod) -> Result<PathMatch, Cause> {
     )
 }
 
-/// Returns the pattern of the method, if a gRPC match names no service.
-pub(super) fn method_of_any_service(translated: &Match) -> Option<&str> {
-    let PathMatch::Regex(pattern) = &translated.path else {
-        return None;
-    };
-    pattern.strip_prefix(format!("/{ANY_SEGMENT}/").as_str())
+/// Without these, a pattern for only a method would outrank the prefix of a service.
+fn grpc_lengths(spec: &GrpcMethod) -> GrpcLengths {
+    let [service_length, method_length] = [&spec.service, &spec.method]
+        .map(|it| u16::try_from(it.as_deref().map_or(0, str::len)).unwrap_or(u16::MAX));
+    GrpcLengths {
+        service_length,
+        method_length,
+    }
 }
 
 /// Returns the pattern of a service or a method as a part of the pattern of a path.

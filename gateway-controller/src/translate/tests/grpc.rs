@@ -1,6 +1,6 @@
-use tidegate_model::gateway::{Match, PathMatch, Rule, compile_regex};
+use tidegate_model::gateway::{Match, Rule, compile_regex};
 
-use super::fixture::{API, Fixture, key};
+use super::fixture::{Fixture, key};
 
 fn translate(rules: &str) -> Vec<Rule> {
     let (mut f, id) = (Fixture::new(), "GRPCRoute shop/a");
@@ -13,30 +13,22 @@ fn translate(rules: &str) -> Vec<Rule> {
 }
 
 #[test]
-fn a_service_outranks_a_method_but_not_both() {
-    let rules = translate(&format!(
-        "{{name: method, matches: [{{method: {{method: Get}}}}, {{method: {{method: Put}}}}]}},
-        {{name: service, matches: [{{method: {{service: a.B}}}}], filters: [{API}]}},
-        {{name: both, matches: [{{method: {{service: a.B, method: Put}}}}]}}"
-    ));
-    for (path, expected) in [
-        ("/a.B/Get", "service"),
-        ("/a.B/List", "service"),
-        ("/a.B/Put", "both"),
-        ("/axB/Get", "method"),
-    ] {
-        let best = rules.iter().rev().max_by_key(|rule| {
-            let matching = rule.matches.iter().filter(|it| match &it.path {
-                PathMatch::Exact(exact) => exact == path,
-                PathMatch::Prefix(prefix) => path.starts_with(prefix.as_str()),
-                PathMatch::Regex(pattern) => compile_regex(pattern).unwrap().is_match(path),
-            });
-            matching.map(Match::precedence).max()
-        });
-        let best = best.unwrap();
-        assert_eq!(best.name.as_deref(), Some(expected), "{path}");
-        assert_eq!(best.api.is_some(), expected == "service");
-    }
+fn matches_of_separate_routes_rank_by_service_then_method_then_headers() {
+    let ascending = [
+        "",
+        "headers: [{name: a, value: b}]",
+        "method: {method: Get}",
+        "method: {method: Get}, headers: [{name: a, value: b}]",
+        "method: {type: RegularExpression, service: '.*'}",
+        "method: {service: a.B}",
+        "method: {service: a.B}, headers: [{name: a, value: b}]",
+        "method: {type: RegularExpression, service: a.B, method: 'G.*'}",
+        "method: {type: RegularExpression, service: a.B, method: 'Ge.*'}",
+        "method: {service: a.B, method: Get}",
+    ];
+    let ranks = ascending
+        .map(|it| translate(&format!("{{matches: [{{{it}}}]}}"))[0].matches[0].precedence());
+    assert!(ranks.is_sorted_by(|one, next| one < next), "{ranks:#?}");
 }
 
 #[test]

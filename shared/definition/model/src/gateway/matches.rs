@@ -12,7 +12,7 @@ use super::{
 use crate::{
     Violation,
     schema::{
-        Shape::{List, Text},
+        Shape::{Integer, List, Text},
         flag, object,
     },
 };
@@ -31,6 +31,16 @@ manifest_structs! {
         pub headers: Vec<ValueMatch> => headers: List(&route_value::SHAPE),
         /// Up to 16 query parameters that the request must have.
         pub query: Vec<ValueMatch> => query: List(&route_value::SHAPE),
+        /// Ranks a `regex` path as a gRPC match: like the prefix `/SERVICE`, and then by its method.
+        pub grpc: Option<GrpcLengths> => grpc: route_grpc::SHAPE,
+    }
+
+    /// How specific a gRPC match is.
+    pub struct GrpcLengths => route_grpc {
+        /// The characters of its service, or 0 for any service.
+        pub service_length: u16 => serviceLength: Integer(0, 65_535),
+        /// The characters of its method, or 0 for any method.
+        pub method_length: u16 => methodLength: Integer(0, 65_535),
     }
 
     /// A condition on a header or a query parameter.
@@ -84,7 +94,7 @@ pub struct Precedence {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum PathPrecedence {
-    Prefix { bytes: u16 },
+    Prefix { bytes: u16, grpc_method: u16 },
     Regex,
     Exact,
 }
@@ -101,11 +111,19 @@ impl Match {
     pub fn precedence(&self) -> Precedence {
         let count = |length: usize| u16::try_from(length).unwrap_or(u16::MAX);
         Precedence {
-            path: match &self.path {
-                PathMatch::Exact(_) => PathPrecedence::Exact,
-                PathMatch::Regex(_) => PathPrecedence::Regex,
-                PathMatch::Prefix(prefix) => PathPrecedence::Prefix {
+            path: match (&self.path, &self.grpc) {
+                (PathMatch::Exact(_), _) => PathPrecedence::Exact,
+                (PathMatch::Regex(_), None) => PathPrecedence::Regex,
+                (PathMatch::Regex(_), Some(grpc)) => PathPrecedence::Prefix {
+                    bytes: match grpc.service_length {
+                        0 => 0,
+                        length => length.saturating_add(1),
+                    },
+                    grpc_method: grpc.method_length,
+                },
+                (PathMatch::Prefix(prefix), _) => PathPrecedence::Prefix {
                     bytes: count(prefix.trim_end_matches('/').len()),
+                    grpc_method: 0,
                 },
             },
             has_method: self.method.is_some(),
@@ -136,6 +154,10 @@ impl Validate for Match {
             PathMatch::Exact(path) => check_path(&at.field("path.exact"), path),
             PathMatch::Prefix(path) => check_path(&at.field("path.prefix"), path),
             PathMatch::Regex(pattern) => check_regex(&at.field("path.regex"), pattern),
+        }
+        if self.grpc.is_some() && !matches!(self.path, PathMatch::Regex(_)) {
+            at.field("grpc")
+                .fail("another kind of path", "a `regex` path");
         }
         if let Some(method) = &self.method {
             at.field("method").token(method);

@@ -24,12 +24,12 @@ pub use filters::{
 };
 pub use hosts::{host_intersection, host_key, host_keys, host_matches};
 pub use kinds::{GATEWAY, GATEWAY_KIND, ROUTE, ROUTE_KIND};
-pub use matches::{Match, PathMatch, Precedence, ValueMatch, compile_regex};
+pub use matches::{GrpcLengths, Match, PathMatch, Precedence, ValueMatch, compile_regex};
 pub use objects::{KEYLESS_API_PREFIX, RouteObject, keyless_api, keyless_api_id};
 pub use overlap::{Overlap, overlaps};
 pub use ports::{
-    ClientValidation, Gateway, GatewayListener, LISTENERS_MAX, PORTS_MAX, Port, PortProtocol,
-    TlsCertificate,
+    ClientValidation, GATEWAYS_PER_TAG, Gateway, GatewayListener, LISTENERS_MAX, PORTS_MAX, Port,
+    PortProtocol, ROUTES_PER_TAG, TlsCertificate,
 };
 pub use route::{Parent, RETRY_ATTEMPTS_MAX, Rank, Retry, Route, RouteBackend, Rule, Timeouts};
 pub use status::{Problem, Reason, RoutingState, RoutingStatus};

@@ -20,7 +20,8 @@ pub struct Overlap {
 /// Returns the rules of `route` that may match a request which a rule of `protected` with an `api` matches, on any listener
 /// of a common gateway.
 ///
-/// It errs towards overlap: only disjoint hosts, paths, methods or exact values separate two matches.
+/// It errs towards overlap: only disjoint hosts, paths, methods or exact values separate two matches. A parent without hosts
+/// counts as every host, so pass published routes, which have the hosts of their listeners.
 #[must_use]
 pub fn overlaps(route: &Route, protected: &Route) -> Vec<Overlap> {
     let Some(by_host) = compare_hosts(route, protected) else {
@@ -119,14 +120,9 @@ struct Paths<'a> {
 
 impl<'a> Paths<'a> {
     fn of(condition: &'a PathMatch) -> Self {
-        let start = match condition {
-            PathMatch::Exact(path) => path.as_str(),
-            PathMatch::Prefix(path) => path.trim_end_matches('/'),
-            PathMatch::Regex(pattern) => literal_start(pattern),
-        };
         Self {
             condition,
-            start: percent_decode_str(start).into(),
+            start: percent_decode_str(condition.literal_start()).into(),
         }
     }
 
@@ -137,6 +133,18 @@ impl<'a> Paths<'a> {
                 PathMatch::Prefix(_) => rest.is_empty() || rest.starts_with(b"/"),
                 PathMatch::Regex(_) => true,
             })
+    }
+}
+
+impl PathMatch {
+    /// Returns a text with which all its paths begin. That of a prefix has no final slash.
+    #[must_use]
+    pub fn literal_start(&self) -> &str {
+        match self {
+            Self::Exact(path) => path,
+            Self::Prefix(path) => path.trim_end_matches('/'),
+            Self::Regex(pattern) => literal_start(pattern),
+        }
     }
 }
 

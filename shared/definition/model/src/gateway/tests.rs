@@ -51,7 +51,7 @@ rules:
           http2: true
           tls: {serverName: a.test, caCertificates: roots, dnsNames: ['*.a.test'], uris: ['spiffe://a.test/b']}
       - {upstream: {target: {invalid: missing}}, weight: 0, filters: {redirect: {}}}
-  - matches: [{path: {exact: /b}}, {path: {regex: /c.*}}, {}]
+  - matches: [{path: {exact: /b}}, {path: {regex: /c.*}, grpc: {serviceLength: 3, methodLength: 1}}, {}]
     filters: {redirect: {scheme: http, host: c.test, port: 80, path: {full: /d}, status: 308}}
   - {invalid: unknown filter}
 ";
