@@ -33,7 +33,7 @@ pub const CONTENT_AMBIGUOUS: &str = "REQUEST_CONTENT_AMBIGUOUS";
 pub const NO_ENDPOINT_FOUND: &str = "NO_ENDPOINT_FOUND";
 /// The endpoint of an HTTP or TCP API cannot be reached, or closed the connection before its response. Status: 502.
 pub const ENDPOINT_CONNECTION_ERROR: &str = "GATEWAY_CLIENT_CONNECTION_ERROR";
-/// The endpoint or the whole request took too long. Status: 504.
+/// The endpoint or the whole request took too long. Status: 504, unless the response has begun.
 pub const REQUEST_TIMEOUT: &str = "REQUEST_TIMEOUT";
 /// The API has used up its share of the edge, or its connections to an endpoint. The record names the resource. Status: 503.
 pub const OVERLOADED: &str = "GATEWAY_OVERLOADED";
@@ -50,6 +50,8 @@ pub const WEBSOCKET_SERVER_ERROR: &str = "WEBSOCKET_SERVER_ERROR";
 pub const ROUTE_RULE_INVALID: &str = "ROUTE_RULE_INVALID";
 /// The API that a rule names does not run on this edge, or does not allow the route's namespace. Status: 500.
 pub const ROUTE_API_UNAVAILABLE: &str = "ROUTE_API_UNAVAILABLE";
+/// A backend could read the request as one of another API than the rule that matches it has. Status: 404.
+pub const ROUTE_REQUEST_AMBIGUOUS: &str = "ROUTE_REQUEST_AMBIGUOUS";
 
 // LLM and MCP APIs
 

@@ -105,6 +105,7 @@ pub(crate) fn failure_trailers(error: &BodyError) -> Option<HeaderMap> {
     let mut trailers = HeaderMap::new();
     let (code, message) = match error {
         BodyError::Withdrawn => (Code::Unauthenticated, "access was withdrawn"),
+        BodyError::DeadlineExceeded => (Code::DeadlineExceeded, "the response took too long"),
         _ => (Code::Unavailable, "the upstream's response is incomplete"),
     };
     add_status(&mut trailers, code, message);

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use tidegate_edge_core::endpoint::time_limit;
-use tidegate_model::api::Api;
+use tidegate_model::{api::Api, gateway::Timeouts};
 
 use crate::{
     cors::Cors,
@@ -26,6 +26,35 @@ pub struct Backend {
     pub(crate) timeout: Option<RequestTimeout>,
     /// The longest read timeout of its endpoints.
     pub read_timeout: Duration,
+    pub(crate) response_limits: ResponseLimits,
+}
+
+/// The timeouts of a rule, which last until the end of the response's body. 0 means none.
+#[derive(Debug, Default, Clone, Copy)]
+pub(crate) struct ResponseLimits {
+    request_ms: u32,
+    attempt_ms: u32,
+}
+
+impl ResponseLimits {
+    pub(crate) fn of(timeouts: &Timeouts) -> Self {
+        let [request_ms, attempt_ms] = [timeouts.request_ms, timeouts.backend_request_ms]
+            .map(|millis| u32::try_from(millis.unwrap_or(0)).unwrap_or(0));
+        Self {
+            request_ms,
+            attempt_ms,
+        }
+    }
+
+    /// Counts from the arrival of the request.
+    pub(crate) fn request(self) -> Option<Duration> {
+        (self.request_ms > 0).then(|| time_limit(self.request_ms))
+    }
+
+    /// Counts from the start of each call.
+    pub(crate) fn attempt(self) -> Option<Duration> {
+        (self.attempt_ms > 0).then(|| time_limit(self.attempt_ms))
+    }
 }
 
 /// How the time from a request's arrival to its response head differs from the edge's limit.
@@ -59,6 +88,7 @@ impl Backend {
                 .is_ai()
                 .then(|| RequestTimeout::Extended(call_timeout(api, read_timeout))),
             read_timeout,
+            response_limits: ResponseLimits::default(),
         }
     }
 
@@ -70,6 +100,7 @@ impl Backend {
             cors,
             timeout,
             read_timeout: _,
+            response_limits: _,
         } = self;
         !endpoints.needs_exchange() && failover.is_none() && cors.is_none() && timeout.is_none()
     }

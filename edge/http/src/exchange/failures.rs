@@ -99,7 +99,9 @@ pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Fail
         BodyError::TooLarge { .. } => too_large(limit),
         BodyError::Shed(shed) => (*shed).into(),
         BodyError::Withdrawn => withdrawn(),
-        BodyError::Timeout => Failure::new(StatusCode::REQUEST_TIMEOUT),
+        BodyError::Timeout | BodyError::DeadlineExceeded => {
+            Failure::new(StatusCode::REQUEST_TIMEOUT)
+        }
         BodyError::Malformed(_) => Failure::new(StatusCode::BAD_REQUEST),
         BodyError::ClientAborted
         | BodyError::UpstreamAborted
@@ -114,6 +116,7 @@ pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Fail
 pub(super) fn response_failure(error: BodyError) -> Box<Failure> {
     match error {
         BodyError::Shed(shed) => shed.into(),
+        BodyError::DeadlineExceeded => request_timeout(),
         error => Box::new(connection_error().with_cause(error)),
     }
 }

@@ -3,12 +3,14 @@
 use std::borrow::Cow;
 
 use http::{StatusCode, header::HOST};
+use tidegate_edge_core::error_keys::ROUTE_REQUEST_AMBIGUOUS;
 use tidegate_edge_transport::{
     grpc::Code,
     message::{RequestParts, Response},
     server::{ConnectionInfo, GatewayPort},
 };
 use tidegate_model::validate::without_port;
+use tidegate_policy::Failure;
 
 use super::{
     gateway::Gateway,
@@ -30,7 +32,7 @@ const HOST_BYTES_MAX: usize = 253;
 /// What serves a request.
 pub(super) struct Matched<'s> {
     pub(super) route: Route<'s>,
-    pub(super) rule: &'s CompiledRule,
+    rule: &'s CompiledRule,
     /// `None` if the rule's API is not served or does not consent. The route is then that of the keyless API.
     choice: Option<&'s Choice>,
     prefix_len: usize,
@@ -86,18 +88,17 @@ impl<'s> Matched<'s> {
     }
 
     pub(super) fn protocol(&self) -> Box<AnyProtocol<'_>> {
-        let action = &self.rule.action;
         match self.choice {
-            Some(choice) => Box::new(Routed::new(action, choice, self.prefix_len, self.port)),
-            None => Box::new(Denied::new(action)),
+            Some(choice) => Box::new(Routed::new(self.rule, choice, self.prefix_len, self.port)),
+            None => Box::new(Denied::new(self.rule)),
         }
     }
 }
 
 /// Returns the response to a request that no rule serves.
-pub(super) fn unmatched(reason: Unmatched, request: &RequestParts) -> Box<Response> {
+pub(super) fn unmatched(reason: &Unmatched, request: &RequestParts) -> Box<Response> {
     let (status, code, text) = match reason {
-        Unmatched::NotFound => (
+        Unmatched::NotFound | Unmatched::Ambiguous(_) => (
             StatusCode::NOT_FOUND,
             Code::Unimplemented,
             "No route matches the request.",
@@ -114,6 +115,20 @@ pub(super) fn unmatched(reason: Unmatched, request: &RequestParts) -> Box<Respon
         code,
         text,
     ))
+}
+
+/// Returns what operators see of `reason`, if the status does not explain it.
+pub(super) fn failure(reason: &Unmatched) -> Option<Failure> {
+    let Unmatched::Ambiguous(rule) = reason else {
+        return None;
+    };
+    let cause =
+        format!("backends may differ on whether the request belongs to the protected rule {rule}");
+    Some(
+        Failure::new(StatusCode::NOT_FOUND)
+            .with_key(ROUTE_REQUEST_AMBIGUOUS)
+            .with_cause(cause),
+    )
 }
 
 /// Returns a host in lower case, without its port and its final dot.

@@ -9,7 +9,10 @@ use tidegate_edge_transport::{
     message::{Request, RequestParts, Response},
     server::{ConnectionInfo, GatewayPort, Handler, Rejection, Reply},
 };
-use tidegate_policy::budget::{Budgets, Shed};
+use tidegate_policy::{
+    Failure,
+    budget::{Budgets, Shed},
+};
 
 use super::{
     access_record::{PendingRecord, RequestSummary},
@@ -96,7 +99,7 @@ impl Gateway {
             && let Some(response) =
                 https_redirect::respond(port, forwarding, &request.parts, connection)
         {
-            return self.unrouted(response, &request.parts, connection);
+            return self.unrouted(response, None, &request.parts, connection);
         }
         let snapshot = self.current();
         let route = snapshot.route(&request.parts, connection.server_id);
@@ -111,7 +114,7 @@ impl Gateway {
             .or_else(|| mcp::route_metadata(&snapshot, &mut request.parts, connection.server_id))
         else {
             let response = Box::new(error_response::no_context_path(&request.parts.headers));
-            return self.unrouted(response, &request.parts, connection);
+            return self.unrouted(response, None, &request.parts, connection);
         };
         forwarding.remove_console_cookies(&mut request.parts.headers, route.info);
         let shares = &route.services(&self.services).shares;
@@ -161,8 +164,9 @@ impl Gateway {
             let matched = match Matched::find(self, &snapshot, &request.parts, connection, port) {
                 Ok(matched) => matched,
                 Err(reason) => {
-                    let response = gateway_request::unmatched(reason, &request.parts);
-                    return self.unrouted(response, &request.parts, connection);
+                    let response = gateway_request::unmatched(&reason, &request.parts);
+                    let failure = gateway_request::failure(&reason);
+                    return self.unrouted(response, failure.as_ref(), &request.parts, connection);
                 }
             };
             let (route, protocol) = (&matched.route, matched.protocol());
@@ -173,7 +177,7 @@ impl Gateway {
             let is_head = request.parts.method == Method::HEAD;
             let mut in_flight =
                 InFlight::begin(self, &snapshot, route, protocol, request, connection);
-            in_flight.pipeline().set_rule(matched.rule);
+            in_flight.pipeline().map_path_to_rule();
             let permits = match admitted {
                 Ok(permits) => permits,
                 Err(shed) => {
@@ -229,6 +233,7 @@ impl Gateway {
     fn unrouted(
         &self,
         mut response: Box<Response>,
+        failure: Option<&Failure>,
         request: &RequestParts,
         connection: &ConnectionInfo,
     ) -> Reply {
@@ -241,10 +246,12 @@ impl Gateway {
         let mut reply = Reply::Response(response);
         let is_head = request.method == Method::HEAD;
         let outcome = Class::UNMATCHED.outcome;
+        let error_key = failure.and_then(|it| it.key.as_deref());
         let counted = self.analytics.as_ref().map(|recorder| {
             let completion = Completion {
                 dimensions: Dimensions {
                     status: status.as_u16(),
+                    error_key: error_key.unwrap_or_default(),
                     ..Dimensions::default()
                 },
                 outcome,
@@ -259,13 +266,17 @@ impl Gateway {
         let log = self.access_log.as_ref();
         let pending = (log.is_some() || counted.as_ref().is_some_and(|counted| counted.is_sampled))
             .then(|| {
-                let record = RequestSummary::of(request).unrouted(
+                let mut record = RequestSummary::of(request).unrouted(
                     status,
                     &ids,
                     connection,
                     &self.context.node,
                     arrival,
                 );
+                record.error_key = error_key.map(str::to_owned);
+                record.error_message = failure
+                    .and_then(|it| it.cause.as_deref())
+                    .map(str::to_owned);
                 PendingRecord::new(record, log, &self.metrics)
             });
         let observers = Observers {

@@ -115,6 +115,9 @@ impl Class {
                 .map_or_else(Self::default, |code| Self::of_grpc_status(code.as_bytes())),
             BodyEnd::Abandoned | BodyEnd::Failed(BodyError::ClientAborted) => Self::CLIENT_ABORTED,
             BodyEnd::Failed(BodyError::Withdrawn) => Self::WITHDRAWN,
+            BodyEnd::Failed(BodyError::DeadlineExceeded) => {
+                Self::new(Outcome::Failed, error_keys::REQUEST_TIMEOUT)
+            }
             BodyEnd::Failed(_) => Self::UPSTREAM_ABORTED,
         }
     }

@@ -16,6 +16,7 @@ use super::{
     client::{CLIENT_IDENTIFIER, combined},
     failures::Interruption,
 };
+use crate::compile::gateways::CompiledRule;
 
 /// What a hook has left to do. `None` costs a request neither an allocation nor a poll.
 pub(super) type Pending<'a, E> = Option<BoxFuture<'a, Result<(), E>>>;
@@ -107,6 +108,14 @@ pub(super) trait Protocol<'s> {
     /// Sets its dimensions of analytics.
     fn describe<'a>(&'a self, dimensions: &mut Dimensions<&'a str>) {
         dimensions.entrypoint = HTTP_PROXY;
+        if let Some(rule) = self.rule() {
+            dimensions.mapped_path = rule.action.label();
+        }
+    }
+
+    /// Returns the rule that has matched, on a port of a Gateway.
+    fn rule(&self) -> Option<&CompiledRule> {
+        None
     }
 
     /// Returns the type of the API in a log record.

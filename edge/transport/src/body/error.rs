@@ -38,6 +38,9 @@ pub enum BodyError {
     /// The client's access was withdrawn.
     #[error("the client's access was withdrawn")]
     Withdrawn,
+    /// The time for the whole body is over.
+    #[error("the body did not end in time")]
+    DeadlineExceeded,
 }
 
 impl BodyError {
@@ -52,6 +55,7 @@ impl BodyError {
             | BodyError::Http2(_)
             | BodyError::Io(_)
             | BodyError::Shed(_)
+            | BodyError::DeadlineExceeded
             | BodyError::Withdrawn => None,
         }
     }

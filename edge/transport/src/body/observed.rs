@@ -10,7 +10,7 @@ use http::HeaderMap;
 use http_body::{Body as _, Frame, SizeHint};
 
 use super::{Body, BodyError};
-use crate::withdrawal::Withdrawal;
+use crate::{timers::Deadline, withdrawal::Withdrawal};
 
 /// How a body ended.
 #[derive(Clone, Copy, Debug)]
@@ -48,6 +48,25 @@ impl<F: FnOnce(u64, BodyEnd<'_>)> BodyObserver for OnEnd<F> {
 
 type OnData = Box<dyn FnMut(&Bytes)>;
 
+/// What makes a body fail before its end.
+pub(super) enum Abort {
+    Withdrawal(Withdrawal),
+    Deadline(Deadline),
+}
+
+impl Abort {
+    /// Returns the error once it is due. Until then, the task is woken when it is.
+    fn error(&self, cx: &Context<'_>) -> Option<BodyError> {
+        match self {
+            Self::Withdrawal(it) => it.is_signalled(cx).then_some(BodyError::Withdrawn),
+            Self::Deadline(it) => it
+                .poll_expired(cx)
+                .is_ready()
+                .then_some(BodyError::DeadlineExceeded),
+        }
+    }
+}
+
 /// A body that reports, once, how it finished and how many bytes were read.
 pub struct ObservedBody {
     body: Body,
@@ -56,7 +75,7 @@ pub struct ObservedBody {
     observer: Option<Box<dyn BodyObserver>>,
     on_data: Option<OnData>,
     on_written: Option<Box<dyn FnMut()>>,
-    withdrawal: Option<Withdrawal>,
+    abort: Option<Abort>,
 }
 
 impl std::fmt::Debug for ObservedBody {
@@ -77,7 +96,7 @@ impl ObservedBody {
             observer: None,
             on_data: None,
             on_written: None,
-            withdrawal: None,
+            abort: None,
         }
     }
 
@@ -99,9 +118,9 @@ impl ObservedBody {
         body
     }
 
-    pub(super) fn until(body: Body, withdrawal: Withdrawal) -> ObservedBody {
+    pub(super) fn until(body: Body, abort: Abort) -> ObservedBody {
         let mut body = Self::without_callbacks(body);
-        body.withdrawal = Some(withdrawal);
+        body.abort = Some(abort);
         body
     }
 
@@ -120,12 +139,8 @@ impl ObservedBody {
         &mut self,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
-        if self
-            .withdrawal
-            .as_ref()
-            .is_some_and(|withdrawal| withdrawal.is_signalled(cx))
-        {
-            return Poll::Ready(Some(Err(BodyError::Withdrawn)));
+        if let Some(error) = self.abort.as_ref().and_then(|it| it.error(cx)) {
+            return Poll::Ready(Some(Err(error)));
         }
         let polled = std::task::ready!(Pin::new(&mut self.body).poll_frame(cx));
         match &polled {

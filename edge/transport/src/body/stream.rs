@@ -3,6 +3,7 @@
 use std::{
     pin::Pin,
     task::{Context, Poll},
+    time::Duration,
 };
 
 use bytes::Bytes;
@@ -13,10 +14,10 @@ use super::{
     encoded::{BodyEncoder, EncodedBody},
     error::BodyError,
     http2::Http2Body,
-    observed::{BodyEnd, BodyObserver, ObservedBody},
+    observed::{Abort, BodyEnd, BodyObserver, ObservedBody},
     with_trailers::BodyWithTrailers,
 };
-use crate::{server::ClientBody, upstream::UpstreamBody, withdrawal::Withdrawal};
+use crate::{server::ClientBody, timers::Deadline, upstream::UpstreamBody, withdrawal::Withdrawal};
 
 /// A streaming message body. Bytes are pulled, so not polling applies backpressure to the sender.
 #[derive(Default)]
@@ -105,7 +106,24 @@ impl Body {
     /// Makes the body fail with [`BodyError::Withdrawn`] from the signal on.
     #[must_use]
     pub fn until(self, withdrawal: Withdrawal) -> Body {
-        Body::Observed(Box::new(ObservedBody::until(self, withdrawal)))
+        Body::Observed(Box::new(ObservedBody::until(
+            self,
+            Abort::Withdrawal(withdrawal),
+        )))
+    }
+
+    /// Makes a body that is still arriving fail with [`BodyError::DeadlineExceeded`] after `limit`. Call it on a worker.
+    #[must_use]
+    pub fn within(self, limit: Duration) -> Body {
+        if self.is_replayable() || http_body::Body::is_end_stream(&self) {
+            return self;
+        }
+        let deadline = Deadline::new();
+        deadline.arm(limit);
+        Body::Observed(Box::new(ObservedBody::until(
+            self,
+            Abort::Deadline(deadline),
+        )))
     }
 
     pub(crate) fn is_confirmed(&self) -> bool {

@@ -2,9 +2,9 @@
 
 use std::{cmp::Ordering, iter, sync::Arc};
 
-use super::{matcher::PathKind, route::Candidate};
+use super::{path::PathKind, route::Candidate};
 
-/// Sorted by path, and then from the best to the worst. A list is small for a host with one route, and quick to copy for one
+/// Sorted by folded path, and then from the best to the worst. A list is small for a host with one route, and quick to copy for one
 /// with thousands.
 #[derive(Clone, Debug, Default)]
 pub(super) struct HostIndex(Vec<Arc<Candidate>>);
@@ -32,32 +32,41 @@ impl HostIndex {
         found.is_ok()
     }
 
-    /// Returns the best candidate for `path` that is `accepted`.
+    /// Returns the best candidate for a folded `path` that is `accepted`.
     pub(super) fn find(
         &self,
         path: &str,
         accepted: impl Fn(&Candidate) -> bool,
     ) -> Option<&Candidate> {
-        let ends = iter::once(path.len()).chain(memchr::memrchr_iter(b'/', path.as_bytes()));
-        let prefixes = ends.map(|end| (PathKind::Prefix, &path[..end]));
-        let mut keys = [(PathKind::Exact, path), (PathKind::Regex, "")]
-            .into_iter()
-            .chain(prefixes);
-        keys.find_map(|key| {
-            let start = self.0.partition_point(|it| it.matcher.key() < key);
+        let best = |kind: PathKind, path: &str| {
+            let start = self
+                .0
+                .partition_point(|it| it.matcher.path.key() < (kind, path));
             let rest = self.0[start..].iter().map(Arc::as_ref);
-            rest.take_while(|it| it.matcher.key() == key)
+            rest.take_while(|it| it.matcher.path.key() == (kind, path))
                 .find(|&it| accepted(it))
+        };
+        best(PathKind::Exact, path).or_else(|| {
+            let mut ends =
+                iter::once(path.len()).chain(memchr::memrchr_iter(b'/', path.as_bytes()));
+            let prefix = ends.find_map(|end| best(PathKind::Prefix, &path[..end]));
+            // The pattern of a gRPC match ranks among the prefixes.
+            let found = best(PathKind::Regex, "").into_iter().chain(prefix);
+            found.min_by(|one, other| best_first(one, other))
         })
     }
 }
 
 fn compare(one: &Candidate, other: &Candidate) -> Ordering {
+    let by_key = one.matcher.path.key().cmp(&other.matcher.path.key());
+    by_key.then_with(|| best_first(one, other))
+}
+
+fn best_first(one: &Candidate, other: &Candidate) -> Ordering {
     let (route, other_route) = (&one.rule.route, &other.rule.route);
-    one.matcher
-        .key()
-        .cmp(&other.matcher.key())
-        .then_with(|| other.precedence.cmp(&one.precedence))
+    other
+        .precedence
+        .cmp(&one.precedence)
         .then_with(|| route.rank.cmp(&other_route.rank))
         .then_with(|| route.id.cmp(&other_route.id))
         .then_with(|| one.position.cmp(&other.position))

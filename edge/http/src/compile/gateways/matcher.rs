@@ -8,16 +8,16 @@ use http::{
 };
 use regex::Regex;
 use tidegate_edge_core::compile::{ApiRejection, rejection};
-use tidegate_edge_transport::{h1::normalize_target, message::RequestParts};
-use tidegate_model::gateway::{Match, PathMatch, ValueMatch, compile_regex};
+use tidegate_edge_transport::message::RequestParts;
+use tidegate_model::gateway::{Match, Rule, ValueMatch, compile_regex};
+
+use super::path::{PathMatcher, RequestPath};
 
 /// A request, with one interpretation of its path.
 pub(crate) struct MatchInput<'r> {
     pub(super) parts: &'r RequestParts,
     pub(super) host: &'r str,
-    path: &'r str,
-    /// The path as exact and prefix matches compare it. It has the same length.
-    pub(super) path_key: Cow<'r, str>,
+    pub(super) path: RequestPath<'r>,
 }
 
 impl<'r> MatchInput<'r> {
@@ -26,8 +26,17 @@ impl<'r> MatchInput<'r> {
         Self {
             parts,
             host,
-            path,
-            path_key: with_upper_case_escapes(path),
+            path: RequestPath::new(path),
+        }
+    }
+
+    fn has_method(&self, method: &Method, comparison: Comparison) -> bool {
+        let reads_as = |name: &str| self.parts.method.as_str().eq_ignore_ascii_case(name);
+        match comparison {
+            Comparison::Standard | Comparison::Strict => self.parts.method == *method,
+            Comparison::Lenient => {
+                reads_as(method.as_str()) || (*method == Method::GET && reads_as("HEAD"))
+            }
         }
     }
 
@@ -39,18 +48,20 @@ impl<'r> MatchInput<'r> {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum PathKind {
-    Exact,
-    Regex,
-    Prefix,
+/// How a match treats a request that backends read in different ways.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Comparison {
+    /// As written. Only the first value of a header or parameter counts, so that matches of different values share no request.
+    Standard,
+    /// Any reading may match: of the path, of `HEAD` as `GET`, and of a repeated header or parameter.
+    Lenient,
+    /// As written, and every value of a repeated header or parameter must match.
+    Strict,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Matcher {
-    kind: PathKind,
-    /// Empty for a regular expression. A prefix has no final slash.
-    path: Box<str>,
+    pub(super) path: PathMatcher,
     conditions: Box<[Condition]>,
 }
 
@@ -61,7 +72,6 @@ enum Condition {
     MethodOrPreflight(Method),
     Header(HeaderName, Expected),
     Query(Box<str>, Expected),
-    Path(Regex),
 }
 
 #[derive(Clone, Debug)]
@@ -72,12 +82,12 @@ enum Expected {
 
 impl Matcher {
     /// The path of a rejection is relative to the match.
-    pub(super) fn compile(spec: &Match, has_cors: bool) -> Result<Self, ApiRejection> {
+    pub(super) fn compile(spec: &Match, rule: &Rule) -> Result<Self, ApiRejection> {
         let mut conditions = Vec::new();
         if let Some(method) = &spec.method {
             let method = Method::from_bytes(method.to_ascii_uppercase().as_bytes())
                 .map_err(|error| rejection("method", &error))?;
-            conditions.push(match has_cors {
+            conditions.push(match rule.cors.is_some() {
                 true => Condition::MethodOrPreflight(method),
                 false => Condition::Method(method),
             });
@@ -94,55 +104,64 @@ impl Matcher {
             let expected = Expected::compile(parameter, "query")?;
             conditions.push(Condition::Query(parameter.name.as_str().into(), expected));
         }
-        let (kind, path) = match &spec.path {
-            PathMatch::Exact(path) => (PathKind::Exact, path_key(path)),
-            PathMatch::Prefix(path) => (
-                PathKind::Prefix,
-                path_key(path).trim_end_matches('/').into(),
-            ),
-            PathMatch::Regex(pattern) => {
-                let regex = compile_regex(pattern).map_err(|error| rejection("path", &error))?;
-                conditions.push(Condition::Path(regex));
-                (PathKind::Regex, Box::default())
-            }
-        };
         Ok(Self {
-            kind,
-            path,
+            path: PathMatcher::compile(&spec.path, rule.api.is_some())
+                .map_err(|error| rejection("path", &error))?,
             conditions: conditions.into(),
         })
     }
 
-    /// What an index finds it by.
-    pub(super) fn key(&self) -> (PathKind, &str) {
-        (self.kind, &self.path)
+    /// Tests a request for which an index has found the key of its path.
+    pub(super) fn accepts(&self, input: &MatchInput<'_>, comparison: Comparison) -> bool {
+        let holds = |comparison| self.conditions.iter().all(|it| it.holds(input, comparison));
+        holds(comparison)
+            && match comparison {
+                Comparison::Standard => self.path.accepts(&input.path),
+                Comparison::Lenient => self.path.accepts_any_spelling(&input.path),
+                Comparison::Strict => holds(Comparison::Standard) && self.path.accepts(&input.path),
+            }
     }
 
-    /// The bytes of a request's path that a change of the prefix replaces.
-    pub(super) fn prefix_len(&self) -> usize {
-        self.path.len()
+    /// Whether their paths or methods keep them from sharing a request.
+    pub(super) fn excludes(&self, other: &Self) -> bool {
+        let methods = self.method().zip(other.method());
+        methods.is_some_and(|(one, other)| one != other) || self.path.excludes(&other.path)
     }
 
-    /// Tests all but the [key](Self::key). Only the first value of a header or parameter counts, so that two matches of
-    /// different values never share a request.
-    pub(super) fn accepts(&self, input: &MatchInput<'_>) -> bool {
+    fn method(&self) -> Option<&Method> {
+        self.conditions
+            .iter()
+            .find_map(|condition| match condition {
+                Condition::Method(method) | Condition::MethodOrPreflight(method) => Some(method),
+                Condition::Header(..) | Condition::Query(..) => None,
+            })
+    }
+}
+
+impl Condition {
+    fn holds(&self, input: &MatchInput<'_>, comparison: Comparison) -> bool {
         let parts = input.parts;
-        self.conditions.iter().all(|condition| match condition {
-            Condition::Method(method) => parts.method == *method,
-            Condition::MethodOrPreflight(method) => {
-                parts.method == *method || input.is_preflight_for(method)
+        match self {
+            Self::Method(method) => input.has_method(method, comparison),
+            Self::MethodOrPreflight(method) => {
+                input.has_method(method, comparison) || input.is_preflight_for(method)
             }
-            Condition::Header(name, expected) => {
-                let value = parts.headers.find(name);
-                value.is_some_and(|value| expected.accepts(&String::from_utf8_lossy(value)))
+            Self::Header(name, expected) => {
+                let values = parts.headers.find_all(name).map(String::from_utf8_lossy);
+                expected.accepts(values, comparison)
             }
-            Condition::Query(name, expected) => {
-                url::form_urlencoded::parse(parts.uri.query().unwrap_or_default().as_bytes())
-                    .find(|(found, _)| **found == **name)
-                    .is_some_and(|(_, value)| expected.accepts(&value))
+            Self::Query(name, expected) => {
+                let query = parts.uri.query().unwrap_or_default().as_bytes();
+                let named =
+                    url::form_urlencoded::parse(query).filter(|(found, _)| match comparison {
+                        Comparison::Standard => **found == **name,
+                        Comparison::Lenient | Comparison::Strict => {
+                            found.eq_ignore_ascii_case(name)
+                        }
+                    });
+                expected.accepts(named.map(|(_, value)| value), comparison)
             }
-            Condition::Path(regex) => regex.is_match(input.path),
-        })
+        }
     }
 }
 
@@ -156,27 +175,19 @@ impl Expected {
         }
     }
 
-    fn accepts(&self, value: &str) -> bool {
-        match self {
+    fn accepts<'v>(
+        &self,
+        values: impl Iterator<Item = Cow<'v, str>>,
+        comparison: Comparison,
+    ) -> bool {
+        let mut results = values.map(|value| match self {
             Self::Exact(expected) => **expected == *value,
-            Self::Regex(regex) => regex.is_match(value),
+            Self::Regex(regex) => regex.is_match(&value),
+        });
+        match comparison {
+            Comparison::Standard => results.next() == Some(true),
+            Comparison::Lenient => results.any(|is_match| is_match),
+            Comparison::Strict => results.all(|is_match| is_match),
         }
     }
-}
-
-/// Spells the path of a match as that of a request arrives: `/%7Ea` is `/~a`.
-fn path_key(path: &str) -> Box<str> {
-    let target = path.parse().ok().and_then(|it| normalize_target(it).ok());
-    with_upper_case_escapes(target.as_ref().map_or(path, |it| it.as_str())).into()
-}
-
-/// Backends read `%c3` as `%C3`, so that spelling must not avoid a rule.
-fn with_upper_case_escapes(path: &str) -> Cow<'_, str> {
-    let mut spelled = Cow::Borrowed(path);
-    for at in memchr::memchr_iter(b'%', path.as_bytes()) {
-        if let Some(digits) = spelled.to_mut().get_mut(at + 1..at + 3) {
-            digits.make_ascii_uppercase();
-        }
-    }
-    spelled
 }

@@ -11,7 +11,7 @@ use tidegate_policy::alternative_interpretations;
 
 use super::{
     host_index::HostIndex,
-    matcher::MatchInput,
+    matcher::{Comparison, MatchInput},
     route::{Candidate, CompiledRule, RuleApi},
 };
 use crate::compile::CompiledSnapshot;
@@ -20,11 +20,44 @@ use crate::compile::CompiledSnapshot;
 type ByHost<T> = HashMap<Arc<str>, Arc<T>, RandomState>;
 
 /// Why no rule serves a request.
-#[derive(Clone, Copy, Debug)]
+#[derive(Debug)]
 pub(crate) enum Unmatched {
     NotFound,
     /// Its TLS session belongs to another listener.
     Misdirected,
+    /// A backend may read it as a request of another API. This is the label of the rule that names an API.
+    Ambiguous(Arc<str>),
+}
+
+/// One search for the match of a request.
+#[derive(Clone, Copy)]
+struct Search<'a> {
+    input: &'a MatchInput<'a>,
+    apis: &'a CompiledSnapshot,
+    /// The match that the standard selects, in a search for a protected rule that the request would bypass through it.
+    selected: Option<&'a Candidate>,
+}
+
+impl Search<'_> {
+    fn accepts(&self, candidate: &Candidate) -> bool {
+        let comparison = match self.selected {
+            None => Comparison::Standard,
+            // Matches that exclude each other, such as `/a` and `/A`, are meant to differ. They need no consent, so neither may
+            // block the other.
+            Some(selected)
+                if self.is_other_api(candidate, selected)
+                    && !candidate.matcher.excludes(&selected.matcher) =>
+            {
+                Comparison::Lenient
+            }
+            Some(_) => Comparison::Strict,
+        };
+        candidate.matcher.accepts(self.input, comparison)
+    }
+
+    fn is_other_api(&self, candidate: &Candidate, selected: &Candidate) -> bool {
+        candidate.rule.api != selected.rule.api && protects(&candidate.rule, self.apis)
+    }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -106,70 +139,85 @@ impl CompiledPort {
         {
             return Err(Unmatched::Misdirected);
         }
-        let found = match self.protected {
-            0 => listener.find(input, |_| true),
-            _ => self.find_unambiguous(listener, input, apis),
+        let search = Search {
+            input,
+            apis,
+            selected: None,
         };
-        let found = found.ok_or(Unmatched::NotFound)?;
-        Ok((&*found.rule, found.matcher.prefix_len()))
+        let found = match self.protected {
+            0 => listener.find(search, |_| true).ok_or(Unmatched::NotFound)?,
+            _ => self.find_unambiguous(listener, search)?,
+        };
+        Ok((&*found.rule, found.matcher.path.prefix_len()))
     }
 
     fn listener(&self, host: &str) -> Option<&Arc<Listener>> {
         host_keys(host).find_map(|key| self.listeners.get(key))
     }
 
-    /// Finds nothing if a backend may read the path as one of another API, whose plans the request would bypass.
+    /// Fails if a backend may read the request as one of another API, whose plans it would bypass.
     fn find_unambiguous<'p>(
         &'p self,
         listener: &'p Listener,
-        input: &MatchInput<'_>,
-        apis: &CompiledSnapshot,
-    ) -> Option<&'p Candidate> {
-        let found = self.find_permitted(listener, input, apis)?;
-        let others = alternative_interpretations(input.parts.uri.path());
-        let is_unambiguous = others.iter().all(|path| {
-            let input = MatchInput::new(input.parts, input.host, path);
-            match self.find_permitted(listener, &input, apis) {
-                Some(other) => other.rule.api == found.rule.api,
-                None => found.rule.api == RuleApi::Keyless,
+        search: Search<'_>,
+    ) -> Result<&'p Candidate, Unmatched> {
+        let found = self
+            .find_permitted(listener, search)
+            .ok_or(Unmatched::NotFound)?;
+        let ambiguous = |it: &Candidate| Unmatched::Ambiguous(Arc::clone(it.rule.action.label()));
+        let check_bypass = |input: &MatchInput<'_>| {
+            let lenient = Search {
+                input,
+                apis: search.apis,
+                selected: Some(found),
+            };
+            match self.find_permitted(listener, lenient) {
+                Some(other) if lenient.is_other_api(other, found) => Err(ambiguous(other)),
+                _ => Ok(()),
             }
-        });
-        is_unambiguous.then_some(found)
+        };
+        check_bypass(search.input)?;
+        for path in alternative_interpretations(search.input.parts.uri.path()) {
+            let input = &MatchInput::new(search.input.parts, search.input.host, &path);
+            let other = self.find_permitted(listener, Search { input, ..search });
+            match other.filter(|it| it.rule.api != RuleApi::Keyless) {
+                Some(other) if other.rule.api != found.rule.api => return Err(ambiguous(other)),
+                None if found.rule.api != RuleApi::Keyless => return Err(ambiguous(found)),
+                _ => check_bypass(input)?,
+            }
+        }
+        Ok(found)
     }
 
     /// Returns the best match, or the protected one whose request it may not take.
     fn find_permitted<'p>(
         &'p self,
         listener: &'p Listener,
-        input: &MatchInput<'_>,
-        apis: &CompiledSnapshot,
+        search: Search<'_>,
     ) -> Option<&'p Candidate> {
+        let apis = search.apis;
         if let Some(namespace) = &listener.namespace
-            && let Some(protected) = self.find_on_wider_listeners(namespace, input, apis)
+            && let Some(protected) = self.find_on_wider_listeners(namespace, search)
         {
             return Some(protected);
         }
-        let best = listener.find(input, |_| true)?;
+        let best = listener.find(search, |_| true)?;
         if protects(&best.rule, apis) {
             return Some(best);
         }
         listener
-            .find(input, |rule| protects(rule, apis))
+            .find(search, |rule| protects(rule, apis))
             .filter(|it| !shares_with(&it.rule, &best.rule.route.namespace, apis))
             .or(Some(best))
     }
 
     /// Returns the protected match whose request a more specific listener of `namespace` may not take.
-    fn find_on_wider_listeners(
-        &self,
-        namespace: &str,
-        input: &MatchInput<'_>,
-        apis: &CompiledSnapshot,
-    ) -> Option<&Candidate> {
+    fn find_on_wider_listeners(&self, namespace: &str, search: Search<'_>) -> Option<&Candidate> {
+        let Search { input, apis, .. } = search;
         let listeners = host_keys(input.host).filter_map(|key| self.listeners.get(key));
         for listener in listeners.skip(1) {
             let found = listener
-                .find(input, |rule| protects(rule, apis))
+                .find(search, |rule| protects(rule, apis))
                 .filter(|it| !shares_with(&it.rule, namespace, apis));
             if found.is_some() || listener.namespace.is_none() {
                 return found;
@@ -183,13 +231,13 @@ impl Listener {
     /// Returns the best match among the rules that are `eligible`.
     fn find(
         &self,
-        input: &MatchInput<'_>,
+        search: Search<'_>,
         eligible: impl Fn(&CompiledRule) -> bool,
     ) -> Option<&Candidate> {
-        host_keys(input.host).find_map(|key| {
+        host_keys(search.input.host).find_map(|key| {
             let index = self.hosts.get(key)?;
-            index.find(&input.path_key, |it| {
-                eligible(&it.rule) && it.matcher.accepts(input)
+            index.find(&search.input.path.folded, |it| {
+                eligible(&it.rule) && search.accepts(it)
             })
         })
     }

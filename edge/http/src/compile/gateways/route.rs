@@ -239,7 +239,7 @@ impl Compiler<'_> {
 fn matchers(rule: &Rule) -> (Vec<(Matcher, Precedence)>, Result<(), ApiRejection>) {
     let (mut valid, mut checked) = (Vec::new(), Ok(()));
     for (index, spec) in rule.effective_matches().iter().enumerate() {
-        match Matcher::compile(spec, rule.cors.is_some()) {
+        match Matcher::compile(spec, rule) {
             Ok(matcher) => valid.push((matcher, spec.precedence())),
             Err(mut rejected) => {
                 rejected.path = format!("matches[{index}].{}", rejected.path);

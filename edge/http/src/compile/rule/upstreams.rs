@@ -21,7 +21,7 @@ use tidegate_model::{
 };
 
 use crate::{
-    compile::backend::{Backend, RequestTimeout},
+    compile::backend::{Backend, RequestTimeout, ResponseLimits},
     cors::Cors,
     endpoint::{
         Endpoints, Failover,
@@ -135,6 +135,7 @@ impl Settings {
                 None => (attempt_ms > 0).then(|| RequestTimeout::Extended(limit(attempts_ms))),
             },
             read_timeout: limit(attempt_ms),
+            response_limits: ResponseLimits::of(&self.timeouts),
         })
     }
 }

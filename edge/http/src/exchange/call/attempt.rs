@@ -240,7 +240,8 @@ fn start_body(
     Ok(capture.endpoint_request(&parts.method, path, &parts.headers, body))
 }
 
-/// Gives up `sending` when the endpoint has taken `limit`. The time in which an upload waits for its client does not count.
+/// Gives up `sending` when the endpoint has taken `limit`. The time in which an upload waits for its client counts only
+/// under the timeout of a rule.
 async fn within<F: Future + Unpin>(
     limit: Duration,
     transfer: &Transfer<'_>,
@@ -250,6 +251,9 @@ async fn within<F: Future + Unpin>(
     loop {
         match tokio::time::timeout(left, &mut sending).await {
             Ok(sent) => return Some(sent),
+            Err(_elapsed) if transfer.route.backend.response_limits.attempt().is_some() => {
+                return None;
+            }
             Err(_elapsed) => {
                 left = limit.checked_sub(transfer.recorded.as_ref()?.endpoint_wait())?
             }

@@ -14,7 +14,7 @@ impl RequestPipeline<'_> {
     pub(super) fn access(&self) -> Option<Access> {
         let plan = self.plan.filter(|_| !self.protocol.watches_access())?;
         let access = Access::of(self.transfer.route.served, plan, &self.exchange);
-        Some(access.through(self.rule))
+        Some(access.through(self.protocol.rule()))
     }
 
     /// Returns its access, if the request may wait long for its endpoint.

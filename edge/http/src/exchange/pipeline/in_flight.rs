@@ -148,7 +148,7 @@ impl<'a> InFlight<'a> {
     ) -> Option<CountedRequest> {
         let (recorder, pipeline) = (self.recorder?, &self.pipeline);
         let (api, exchange) = (&pipeline.transfer.route.served.api, &pipeline.exchange);
-        let mapped_path = (!api.path_mappings.is_empty() || pipeline.rule.is_some())
+        let mapped_path = (!api.path_mappings.is_empty())
             .then(|| exchange.attributes.get_platform("mapped-path")?.to_text())
             .flatten();
         let error_key = pipeline.error().and_then(|error| error.key.as_deref());

@@ -207,7 +207,7 @@ impl<'s> RequestPipeline<'s> {
     /// Sets the mapped path for records and policies, unless it is the label of a rule.
     fn map_path(&mut self, api: &CompiledApi) {
         if let Some(mapped) = api.path_mappings.find(self.exchange.request.path.info())
-            && self.rule.is_none()
+            && self.protocol.rule().is_none()
         {
             let mapped = Arc::clone(mapped);
             self.exchange.attributes.set_platform("mapped-path", mapped);

@@ -14,7 +14,6 @@ use tidegate_policy::{Exchange, ExchangeRequest};
 
 use crate::{
     analytics::Logging,
-    compile::gateways::CompiledRule,
     cors::CorsRequest,
     exchange::{
         call::Transfer,
@@ -35,8 +34,6 @@ pub(in crate::exchange) struct RequestPipeline<'s> {
     /// Identifier of the client's address.
     pub(super) anonymous: HeaderValue,
     pub(super) plan: Option<&'s CompiledPlan>,
-    /// Present on a port of a Gateway.
-    pub(super) rule: Option<&'s CompiledRule>,
     /// Present if the request is a gRPC call.
     pub(super) grpc: Option<GrpcProtocol>,
     /// Present if the API has cross-origin rules.
@@ -111,7 +108,6 @@ impl<'s> RequestPipeline<'s> {
             anonymous: anonymous.identifier,
             ids,
             plan: None,
-            rule: None,
             transfer: Transfer::new(gateway, route, peer, body, parts.interim),
             protocol,
             grpc,
@@ -121,11 +117,12 @@ impl<'s> RequestPipeline<'s> {
         }
     }
 
-    /// Records the rule that has matched. Its label is the mapped path, also if the request ends before any phase.
-    pub(in crate::exchange) fn set_rule(&mut self, rule: &'s CompiledRule) {
-        self.rule = Some(rule);
-        let label = Arc::clone(rule.action.label());
-        self.exchange.attributes.set_platform("mapped-path", label);
+    /// Makes the label of its rule the mapped path, also if the request ends before any phase.
+    pub(in crate::exchange) fn map_path_to_rule(&mut self) {
+        if let Some(rule) = self.protocol.rule() {
+            let label = Arc::clone(rule.action.label());
+            self.exchange.attributes.set_platform("mapped-path", label);
+        }
     }
 
     /// Starts the server span, if the API is traced.

@@ -8,7 +8,7 @@ use tidegate_edge_transport::grpc::{Code, GrpcProtocol};
 use tidegate_policy::{Exchange, Failure};
 
 use crate::{
-    compile::rule::RuleAction,
+    compile::gateways::CompiledRule,
     exchange::{
         call::Transfer,
         failures::Interruption,
@@ -17,11 +17,11 @@ use crate::{
 };
 
 /// A request whose rule names an API that it cannot use.
-pub(in crate::exchange) struct Denied<'s>(&'s RuleAction);
+pub(in crate::exchange) struct Denied<'s>(&'s CompiledRule);
 
 impl<'s> Denied<'s> {
-    pub(in crate::exchange) fn new(action: &'s RuleAction) -> Self {
-        Self(action)
+    pub(in crate::exchange) fn new(rule: &'s CompiledRule) -> Self {
+        Self(rule)
     }
 }
 
@@ -33,9 +33,13 @@ impl<'s> Protocol<'s> for Denied<'s> {
     ) -> Pending<'a, Interruption> {
         let cause = format!(
             "the API of {} does not run here, or does not allow the route",
-            self.0.label()
+            self.0.action.label()
         );
         interrupt(unavailable(exchange, ROUTE_API_UNAVAILABLE, &cause))
+    }
+
+    fn rule(&self) -> Option<&CompiledRule> {
+        Some(self.0)
     }
 }
 

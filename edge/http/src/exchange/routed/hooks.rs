@@ -1,5 +1,7 @@
 //! Applies the filters of a rule, and calls its backend.
 
+use std::time::Instant;
+
 use bytes::Bytes;
 use http::{
     StatusCode,
@@ -11,7 +13,7 @@ use tidegate_policy::{Exchange, Failure, Response};
 
 use super::denied::{interrupt, unavailable};
 use crate::{
-    compile::rule::{Choice, RuleAction},
+    compile::{gateways::CompiledRule, rule::Choice},
     exchange::{
         call::{Transfer, mirror, retry},
         failures::Interruption,
@@ -21,28 +23,35 @@ use crate::{
 
 /// A request that a rule serves.
 pub(in crate::exchange) struct Routed<'s> {
-    action: &'s RuleAction,
+    rule: &'s CompiledRule,
     choice: &'s Choice,
     prefix_len: usize,
     port: u16,
     /// The path that the backend gets, if a filter has changed it. Steps and records keep the client's.
     path: Option<String>,
+    /// When the request timeout of the rule expires.
+    deadline: Option<Instant>,
 }
 
 impl<'s> Routed<'s> {
     /// `prefix_len` counts the matched bytes of the path, without a last slash. `port` is the listener's public port.
     pub(in crate::exchange) fn new(
-        action: &'s RuleAction,
+        rule: &'s CompiledRule,
         choice: &'s Choice,
         prefix_len: usize,
         port: u16,
     ) -> Self {
         Self {
-            action,
+            rule,
             choice,
             prefix_len,
             port,
             path: None,
+            deadline: choice
+                .backend()
+                .response_limits
+                .request()
+                .map(|limit| Instant::now() + limit),
         }
     }
 
@@ -115,8 +124,13 @@ impl<'s> Protocol<'s> for Routed<'s> {
         exchange: &'a mut Exchange,
         transfer: &'a mut Transfer<'s>,
     ) -> Pending<'a, Box<Failure>> {
-        let (settings, path) = (self.action.retry.as_deref(), self.path.as_deref());
-        Some(Box::pin(retry::forward(settings, path, exchange, transfer)))
+        let (settings, path) = (self.rule.action.retry.as_deref(), self.path.as_deref());
+        let deadline = self.deadline;
+        Some(Box::pin(async move {
+            retry::forward(settings, path, exchange, transfer).await?;
+            limit_response(deadline, transfer);
+            Ok(())
+        }))
     }
 
     fn leave<'a>(
@@ -135,8 +149,27 @@ impl<'s> Protocol<'s> for Routed<'s> {
         None
     }
 
+    fn rule(&self) -> Option<&CompiledRule> {
+        Some(self.rule)
+    }
+
     fn cache_partition(&self) -> Option<Text> {
-        let (label, digest) = (self.action.label(), self.choice.digest);
+        let (label, digest) = (self.rule.action.label(), self.choice.digest);
         Some(format!("{label} {} {digest:x}", self.port).into())
+    }
+}
+
+/// Gives the backend's body the time that the rule's timeouts have left. A tunnel is no body, and so stays open.
+fn limit_response(deadline: Option<Instant>, transfer: &mut Transfer<'_>) {
+    let of_request = deadline.map(|it| it.saturating_duration_since(Instant::now()));
+    let call = transfer
+        .route
+        .backend
+        .response_limits
+        .attempt()
+        .zip(transfer.called.as_ref());
+    let of_call = call.map(|(limit, called)| limit.saturating_sub(called.duration));
+    if let Some(left) = of_request.into_iter().chain(of_call).min() {
+        transfer.response_body = std::mem::take(&mut transfer.response_body).within(left);
     }
 }

@@ -176,3 +176,18 @@ fn a_gateway_comes_and_goes_with_its_api() {
     edge.set_listeners(&json!([{"name": "web"}]));
     check("shop");
 }
+
+#[test]
+fn a_grpc_method_ranks_between_a_service_of_another_route_and_the_root() {
+    let method = json!({"path": {"regex": "/[^/]+/Get"}, "grpc": {"methodLength": 3}});
+    let edge = RoutedEdge::serving(json!([rule("root", prefix("/")), rule("method", method)]));
+    edge.put(
+        "eu.z",
+        &route("shop", json!([rule("service", prefix("/a.B"))])),
+    );
+    let requests = ["POST /a.B/Get", "POST /a.b/Get", "POST /a.C/Put"];
+    assert_eq!(
+        requests.map(|it| edge.winner(it, &[])),
+        ["service", "method", "root"]
+    );
+}

@@ -1,5 +1,6 @@
 //! Requests on the ports of Gateways.
 
+mod ambiguity;
 mod attachment;
 mod backends;
 mod filters;
@@ -8,3 +9,4 @@ mod isolation;
 mod literal;
 mod matching;
 mod protection;
+mod timeouts;
