@@ -44,6 +44,15 @@ pub struct Arguments {
     /// Service with the type and other settings of the Gateways' Services
     #[arg(long, value_name = "JSON", default_value = r#"{"spec":{"type":"LoadBalancer"}}"#, value_parser = service)]
     service_template: Service,
+    /// Prefixes of labels and annotations that Gateways may give Services
+    #[arg(long, value_name = "DOMAIN", value_delimiter = ',')]
+    infrastructure_prefixes: Vec<String>,
+    /// Share of the ports, Gateways and routes that one namespace may use
+    #[arg(long, value_name = "PERCENT", default_value_t = 30, value_parser = clap::value_parser!(u8).range(1..=100))]
+    namespace_share_percent: u8,
+    /// Namespaces whose TLS Secrets are read; by default all
+    #[arg(long, value_name = "NAMESPACE", value_delimiter = ',', value_parser = dns_label)]
+    secret_namespaces: Vec<String>,
     /// Lease that elects the active replica; by default tidegate-CLASS
     #[arg(long, value_name = "NAME")]
     lease: Option<String>,
@@ -64,6 +73,9 @@ impl Arguments {
             ports: self.ports.clone(),
             selector: self.edge_selector.iter().cloned().collect(),
             service_template: self.service_template.clone(),
+            infrastructure_prefixes: self.infrastructure_prefixes.clone(),
+            namespace_share_percent: self.namespace_share_percent,
+            secret_namespaces: self.secret_namespaces.clone(),
         }
     }
 

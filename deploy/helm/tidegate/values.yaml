@@ -102,6 +102,13 @@ gatewayApi:
   ports:
     first: 10000
     last: 10999
+  # How much of these ports, and of the cluster's 1,000 Gateways and 20,000 routes, one namespace may use.
+  namespaceSharePercent: 30
+  # The namespaces whose Secrets the controller may read, for certificates. They must exist. By default it may read all.
+  secretNamespaces: []
+  # The prefixes of the labels and annotations that a Gateway's `infrastructure` may give its Service, such as
+  # service.beta.kubernetes.io. Keys without a prefix are always permitted.
+  infrastructurePrefixes: []
   # The Service that each Gateway gets.
   service:
     type: LoadBalancer

@@ -16,7 +16,6 @@ use tidegate_proto::admin::v1::{
     api_service_client::ApiServiceClient, gateway_service_client::GatewayServiceClient,
     resource_service_client::ResourceServiceClient,
 };
-use tokio::time::Instant;
 use tonic::{Code, Request, Response, Status, metadata::AsciiMetadataValue, transport::Channel};
 
 use super::error::ControlError;
@@ -111,10 +110,7 @@ impl Client {
     ) -> Result<(), ControlError> {
         match write {
             Write::Apply(batch) => self.apply(batch, differ).await,
-            Write::Delete(id) => {
-                differ.deleting(id, Instant::now());
-                self.delete(id).await.map(|()| differ.deleted(id))
-            }
+            Write::Delete(id) => self.delete(id).await.map(|()| differ.deleted(id)),
             Write::FailClosed(id, desired) => self.fail_closed(id, desired, differ).await,
         }
     }

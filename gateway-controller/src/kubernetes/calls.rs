@@ -9,7 +9,11 @@ use kube::{
     api::{ApiResource, DeleteParams, DynamicObject, GroupVersionKind, Patch, PatchParams},
 };
 
-use crate::{error::root_cause, objects::ObjectKind, translate::StatusPatch};
+use crate::{
+    error::root_cause,
+    objects::{Key, ObjectKind},
+    translate::StatusPatch,
+};
 
 const FIELD_MANAGER: &str = "tidegate-gateway-controller";
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -29,7 +33,7 @@ pub(crate) enum CallError {
 }
 
 impl CallError {
-    pub(super) fn is(&self, status: StatusCode) -> bool {
+    pub(crate) fn is(&self, status: StatusCode) -> bool {
         matches!(self, Self::Status { code, .. } if *code == status.as_u16())
     }
 }
@@ -62,6 +66,12 @@ pub(super) fn api(client: Client, kind: ObjectKind, namespace: &str) -> Api<Dyna
         "" => Api::all_with(client, &resource),
         namespace => Api::namespaced_with(client, namespace, &resource),
     }
+}
+
+/// Returns an object if it exists.
+pub(crate) async fn get(client: Client, key: &Key) -> Result<Option<DynamicObject>, CallError> {
+    let objects = api(client, key.kind, &key.namespace);
+    call(objects.get_opt(&key.name)).await
 }
 
 /// Creates or changes a Service, and returns it as it is stored.

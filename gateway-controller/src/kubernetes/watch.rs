@@ -16,7 +16,10 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-use super::calls::{CallError, api};
+use super::{
+    calls::{CallError, api},
+    scope::Scope,
+};
 use crate::objects::{Key, ObjectKind};
 
 const PAGE_OBJECTS: u32 = 100;
@@ -30,8 +33,10 @@ const BACKOFF_RESET: Duration = Duration::from_secs(30);
 pub(crate) enum Event {
     Put(Object),
     Deleted(Key),
-    /// A list is complete: of this kind, only these objects exist.
-    Listed(ObjectKind, HashSet<Key>),
+    /// A list is complete: in this scope, only these objects exist.
+    Listed(Scope, HashSet<Key>),
+    /// A namespace cannot be listed, as when it was deleted with the controller's Role. The others need not wait.
+    Forbidden(Scope),
 }
 
 /// One version of an object.
@@ -64,11 +69,12 @@ impl Object {
 }
 
 /// Sends the events of a kind until their receiver is dropped. A kind without a CRD has no objects.
-pub(crate) async fn watch(client: Client, kind: ObjectKind, events: Sender<Event>) {
+pub(crate) async fn watch(client: Client, scope: Scope, events: Sender<Event>) {
+    let kind = scope.kind;
     let (mut backoff, mut was_missing) = (BACKOFF, false);
     loop {
         let started = Instant::now();
-        let Err(failure) = follow(client.clone(), kind, &events).await else {
+        let Err(failure) = follow(client.clone(), &scope, &events).await else {
             return;
         };
         if started.elapsed() >= BACKOFF_RESET {
@@ -84,7 +90,7 @@ pub(crate) async fn watch(client: Client, kind: ObjectKind, events: Sender<Event
                 );
             }
             if events
-                .send(Event::Listed(kind, HashSet::new()))
+                .send(Event::Listed(scope.clone(), HashSet::new()))
                 .await
                 .is_err()
             {
@@ -93,18 +99,25 @@ pub(crate) async fn watch(client: Client, kind: ObjectKind, events: Sender<Event
         } else if !failure.is(StatusCode::GONE) {
             tracing::warn!(kind = kind.kind(), error = %failure, "cannot watch objects");
         }
+        if failure.is(StatusCode::FORBIDDEN)
+            && !scope.namespace.is_empty()
+            && events.send(Event::Forbidden(scope.clone())).await.is_err()
+        {
+            return;
+        }
         was_missing = is_missing;
         sleep(backoff.next_delay()).await;
     }
 }
 
 /// Lists, and then watches until the first failure.
-async fn follow(client: Client, kind: ObjectKind, events: &Sender<Event>) -> Result<(), CallError> {
+async fn follow(client: Client, scope: &Scope, events: &Sender<Event>) -> Result<(), CallError> {
+    let kind = scope.kind;
     let mut config = watcher::Config::default().page_size(PAGE_OBJECTS);
     if kind == ObjectKind::Secret {
         config = config.fields("type=kubernetes.io/tls");
     }
-    let mut stream = watcher(api(client, kind, ""), config).boxed();
+    let mut stream = watcher(api(client, kind, &scope.namespace), config).boxed();
     let mut listed: Option<HashSet<Key>> = None;
     loop {
         // The watcher has a timeout of its own only for watches.
@@ -125,7 +138,9 @@ async fn follow(client: Client, kind: ObjectKind, events: &Sender<Event>) -> Res
                 listed.get_or_insert_default().insert(object.key.clone());
                 Event::Put(object)
             }
-            watcher::Event::InitDone => Event::Listed(kind, listed.take().unwrap_or_default()),
+            watcher::Event::InitDone => {
+                Event::Listed(scope.clone(), listed.take().unwrap_or_default())
+            }
             watcher::Event::Apply(object) => Event::Put(Object::new(kind, object)),
             watcher::Event::Delete(object) => Event::Deleted(Object::new(kind, object).key),
         };

@@ -1,13 +1,17 @@
 //! The store of all watched objects.
 
-use std::{collections::BTreeMap, fmt};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
-use serde_json::{Value, from_value};
+use serde_json::Value;
 
 use super::{
     Key, ObjectKind,
     certificates::{Secret, read_ca_bundle, read_secret},
     gateway::{Gateway, GatewayClass, ListenerSet},
+    lenient::{FieldError, read},
     object::Object,
     policy::Policy,
     reference::ReferenceGrant,
@@ -44,43 +48,63 @@ pub struct Cluster {
     pub(crate) ca_bundles: Store<String>,
     grants: Store<ReferenceGrant>,
     namespaces: Store<Namespace>,
+    /// The objects that are stored without some of their fields.
+    unreadable: Store<Vec<FieldError>>,
 }
 
 impl Cluster {
     /// Adds or replaces an object, which needs no `apiVersion` or `kind`.
     ///
-    /// # Errors
-    /// The object does not follow the schema of its kind. The store is then unchanged.
-    pub fn put(&mut self, key: Key, object: Value) -> Result<Change, serde_json::Error> {
-        Ok(match key.kind {
-            ObjectKind::GatewayClass => put_object(&mut self.classes, key, from_value(object)?),
-            ObjectKind::Gateway => put_object(&mut self.gateways, key, from_value(object)?),
+    /// An object that does not follow the schema of its kind is stored too. Its translation fails closed.
+    pub fn put(&mut self, key: Key, object: Value) -> Change {
+        let mut errors = Vec::new();
+        let change = self.store(key.clone(), object, &mut errors);
+        // What others write to a status must not stop an object from serving.
+        errors.retain(|it| !it.is_in("status"));
+        let have_errors_changed = if errors.is_empty() {
+            self.unreadable.remove(&key).is_some()
+        } else {
+            put_value(&mut self.unreadable, key, errors) == Change::Spec
+        };
+        if have_errors_changed {
+            Change::Spec
+        } else {
+            change
+        }
+    }
+
+    fn store(&mut self, key: Key, object: Value, errors: &mut Vec<FieldError>) -> Change {
+        match key.kind {
+            ObjectKind::GatewayClass => put_object(&mut self.classes, key, read(object, errors)),
+            ObjectKind::Gateway => put_object(&mut self.gateways, key, read(object, errors)),
             ObjectKind::ListenerSet => {
-                put_object(&mut self.listener_sets, key, from_value(object)?)
+                put_object(&mut self.listener_sets, key, read(object, errors))
             }
             ObjectKind::HttpRoute | ObjectKind::GrpcRoute => {
-                put_object(&mut self.routes, key, from_value(object)?)
+                let mut route: Route = read(object, errors);
+                route.fail_closed(errors);
+                put_object(&mut self.routes, key, route)
             }
             ObjectKind::BackendTlsPolicy => {
-                put_object(&mut self.policies, key, from_value(object)?)
+                put_object(&mut self.policies, key, read(object, errors))
             }
-            ObjectKind::ReferenceGrant => put_value(&mut self.grants, key, from_value(object)?),
-            ObjectKind::Namespace => put_value(&mut self.namespaces, key, from_value(object)?),
-            ObjectKind::Service => put_value(
-                &mut self.services,
-                key,
-                from_value::<Service>(object)?.compact(),
-            ),
+            ObjectKind::ReferenceGrant => put_value(&mut self.grants, key, read(object, errors)),
+            ObjectKind::Namespace => put_value(&mut self.namespaces, key, read(object, errors)),
+            ObjectKind::Service => {
+                let service: Service = read(object, errors);
+                put_value(&mut self.services, key, service.compact())
+            }
             ObjectKind::Secret => put_value(&mut self.secrets, key, read_secret(object)),
             ObjectKind::ConfigMap => match read_ca_bundle(object) {
                 Some(bundle) => put_value(&mut self.ca_bundles, key, bundle),
                 None => self.remove(&key),
             },
-        })
+        }
     }
 
     /// Removes an object if it is stored.
     pub fn remove(&mut self, key: &Key) -> Change {
+        self.unreadable.remove(key);
         let existed = match key.kind {
             ObjectKind::GatewayClass => self.classes.remove(key).is_some(),
             ObjectKind::Gateway => self.gateways.remove(key).is_some(),
@@ -112,6 +136,48 @@ impl Cluster {
         }
     }
 
+    /// Returns the fields of an object that could not be read.
+    pub(crate) fn errors(&self, key: &Key) -> &[FieldError] {
+        self.unreadable
+            .get(key)
+            .map(|it| it.as_slice())
+            .unwrap_or_default()
+    }
+
+    pub(crate) fn has_unreadable_grant(&self, namespace: &str) -> bool {
+        in_namespace(&self.grants, ObjectKind::ReferenceGrant, namespace)
+            .any(|(key, _)| !self.errors(key).is_empty())
+    }
+
+    /// Returns the Secrets that the Gateways of a class and their ListenerSets name and may use.
+    pub(crate) fn referenced_secrets(&self, class: &str) -> BTreeSet<Key> {
+        let is_ours = |key: &Key| {
+            self.gateways
+                .get(key)
+                .is_some_and(|it| it.spec.gateway_class_name == class)
+        };
+        let mut owners = Vec::new();
+        for (key, gateway) in self.gateways.iter().filter(|(key, _)| is_ours(key)) {
+            let client = gateway.spec.tls.backend.client_certificate_ref.as_ref();
+            owners.push((key, &gateway.spec.listeners, client));
+        }
+        for (key, set) in &self.listener_sets {
+            let parent = set.spec.parent_ref.key(ObjectKind::Gateway, key);
+            if parent.is_some_and(|it| is_ours(&it)) {
+                owners.push((key, &set.spec.listeners, None));
+            }
+        }
+        let mut secrets = BTreeSet::new();
+        for (owner, listeners, client) in owners {
+            let references = listeners.iter().flat_map(|it| &it.tls.certificate_refs);
+            let keys = references
+                .chain(client)
+                .filter_map(|it| it.key(ObjectKind::Secret, owner));
+            secrets.extend(keys.filter(|key| self.permits(owner, key)));
+        }
+        secrets
+    }
+
     pub(crate) fn has_route(&self, key: &Key) -> bool {
         self.routes.contains_key(key)
     }
@@ -120,7 +186,7 @@ impl Cluster {
     pub(crate) fn permits(&self, from: &Key, to: &Key) -> bool {
         from.namespace == to.namespace
             || in_namespace(&self.grants, ObjectKind::ReferenceGrant, &to.namespace)
-                .any(|(_, grant)| grant.permits(from, to))
+                .any(|(key, grant)| grant.permits(from, to) && self.errors(key).is_empty())
     }
 
     /// Returns whether `parent` lets `child` attach. By default, only routes of its namespace may.
@@ -134,7 +200,7 @@ impl Cluster {
                 let key = Key::new(ObjectKind::Namespace, "", &child.namespace);
                 self.namespaces
                     .get(&key)
-                    .is_some_and(|it| selector.matches(it))
+                    .is_some_and(|it| selector.matches(it) && self.errors(&key).is_empty())
             }
             _ => false,
         }

@@ -7,6 +7,7 @@ pub(crate) mod certificates;
 mod cluster;
 pub(crate) mod gateway;
 mod key;
+pub(crate) mod lenient;
 pub(crate) mod object;
 pub(crate) mod policy;
 pub(crate) mod reference;

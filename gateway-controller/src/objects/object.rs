@@ -7,9 +7,10 @@ use tidegate_model::gateway::Rank;
 
 use super::Key;
 
-#[derive(Debug, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 pub(crate) struct Object<Spec, Status> {
     pub metadata: Metadata,
+    #[serde(default)]
     pub spec: Spec,
     #[serde(default)]
     pub status: Status,

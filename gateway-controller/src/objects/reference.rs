@@ -45,6 +45,12 @@ impl Reference {
         let namespace = self.namespace.as_ref().unwrap_or(&from.namespace);
         self.is(kind).then(|| Key::new(kind, namespace, &self.name))
     }
+
+    /// Returns the Gateway or the ListenerSet that an entry of a route's `parentRefs` names.
+    pub(crate) fn parent(&self, route: &Key) -> Option<Key> {
+        self.key(ObjectKind::Gateway, route)
+            .or_else(|| self.key(ObjectKind::ListenerSet, route))
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]

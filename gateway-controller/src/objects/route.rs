@@ -4,9 +4,45 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use tidegate_model::gateway::{HeaderChanges, RETRY_ATTEMPTS_MAX};
 
-use super::{object::Object, reference::Reference, status::RouteStatus};
+use super::{
+    lenient::{FieldError, read},
+    object::Object,
+    reference::Reference,
+    status::RouteStatus,
+};
 
 pub(crate) type Route = Object<RouteSpec, RouteStatus>;
+
+impl Route {
+    /// Makes every rule invalid if a field of the spec that they share is unreadable.
+    pub(super) fn fail_closed(&mut self, errors: &[FieldError]) {
+        let Some(error) = errors.iter().find(|it| it.is_in("spec")) else {
+            return;
+        };
+        let RouteSpec {
+            parent_refs, rules, ..
+        } = &mut self.spec;
+        if parent_refs.is_empty() || errors.iter().any(|it| it.is_in("spec.parentRefs")) {
+            // The status still says where the route was attached, also after a restart.
+            for parent in self
+                .status
+                .parents
+                .iter()
+                .filter_map(|it| it.parent_ref.as_ref())
+            {
+                if !parent_refs.contains(parent) {
+                    parent_refs.push(parent.clone());
+                }
+            }
+        }
+        if rules.is_empty() {
+            rules.push(RuleSpec::default());
+        }
+        for rule in rules {
+            rule.error = Some(error.to_string().into());
+        }
+    }
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -28,7 +64,7 @@ pub(crate) struct RuleSpec {
     pub timeouts: Option<Box<TimeoutsSpec>>,
     pub retry: Option<Box<RetrySpec>>,
     pub session_persistence: Option<Unsupported>,
-    /// Why it could not be read. It then has only its name, matches and extensions.
+    /// Why it or its route could not be read. Only its name, matches and extensions then count.
     #[serde(skip)]
     pub error: Option<Box<str>>,
 }
@@ -37,9 +73,9 @@ pub(crate) struct RuleSpec {
 fn read_rules<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<RuleSpec>, D::Error> {
     let values = Vec::<Value>::deserialize(deserializer)?;
     let rules = values.iter().map(|value| {
-        RuleSpec::deserialize(value).unwrap_or_else(|error| {
-            let partial = PartialRule::deserialize(value).unwrap_or_default();
-            partial.into_rule(&error)
+        serde_path_to_error::deserialize::<_, RuleSpec>(value).unwrap_or_else(|error| {
+            let partial: PartialRule = read(value.clone(), &mut Vec::new());
+            partial.into_rule(format!("cannot read {error}"))
         })
     });
     Ok(rules.collect())
@@ -47,15 +83,16 @@ fn read_rules<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<RuleSpec
 
 /// The fields that decide which requests a rule protects.
 #[derive(Default, Deserialize)]
-#[serde(default)]
+#[serde(default, rename_all = "camelCase")]
 struct PartialRule {
     name: Option<String>,
     matches: Vec<Value>,
-    filters: Vec<Value>,
+    filters: Vec<FilterSpec>,
+    backend_refs: Vec<BackendRef>,
 }
 
 impl PartialRule {
-    fn into_rule(self, error: &serde_json::Error) -> RuleSpec {
+    fn into_rule(self, error: String) -> RuleSpec {
         let unknown = MatchSpec {
             path: PathSpec {
                 r#type: Some(MatchType::Unknown),
@@ -64,14 +101,15 @@ impl PartialRule {
             ..MatchSpec::default()
         };
         let matches = self.matches.iter().map(MatchSpec::deserialize);
-        let filters = self.filters.iter().flat_map(FilterSpec::deserialize);
+        let of_backends = self.backend_refs.into_iter().flat_map(|it| it.filters);
+        let filters = self.filters.into_iter().chain(of_backends);
         RuleSpec {
             name: self.name,
             matches: matches
                 .map(|it| it.unwrap_or_else(|_| unknown.clone()))
                 .collect(),
             filters: filters.filter(|it| it.extension_ref.is_some()).collect(),
-            error: Some(error.to_string().into()),
+            error: Some(error.into()),
             ..RuleSpec::default()
         }
     }

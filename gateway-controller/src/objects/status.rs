@@ -1,6 +1,6 @@
 //! Statuses, as they are read and written.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::reference::Reference;
 
@@ -42,10 +42,16 @@ pub(crate) struct Feature {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct GatewayStatus {
+    #[serde(serialize_with = "null_if_empty")]
     pub addresses: Vec<Address>,
     pub conditions: Vec<Condition>,
     pub listeners: Vec<ListenerStatus>,
     pub attached_listener_sets: usize,
+}
+
+/// Null removes the field. `kubectl wait` waits for the first item of a missing list, but fails on an empty one.
+fn null_if_empty<S: Serializer>(list: &[Address], serializer: S) -> Result<S::Ok, S::Error> {
+    (!list.is_empty()).then_some(list).serialize(serializer)
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

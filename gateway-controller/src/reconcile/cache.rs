@@ -1,9 +1,12 @@
 //! The objects of Kubernetes, and which of them have changed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    mem,
+};
 
 use crate::{
-    kubernetes::{Event, Object},
+    kubernetes::{Event, Object, Scope},
     objects::{Change, Cluster, Key, ObjectKind},
 };
 
@@ -14,15 +17,27 @@ pub(super) struct Cache {
     pub(super) changed: BTreeSet<Key>,
     /// Objects with any new version, which fails a status patch that is in flight.
     pub(super) touched: BTreeSet<Key>,
-    listed: BTreeSet<ObjectKind>,
+    unlisted: BTreeSet<Scope>,
+    /// The only Secrets whose content is kept.
+    referenced_secrets: BTreeSet<Key>,
+    are_references_stale: bool,
+    /// Secrets that exist, and whose content was dropped.
+    dropped_secrets: BTreeSet<Key>,
     /// Versions that the controller has written, and that the watch has not reached.
     ahead: BTreeMap<Key, u64>,
 }
 
 impl Cache {
+    pub(super) fn new(secret_namespaces: &[String]) -> Self {
+        Self {
+            unlisted: Scope::all(secret_namespaces),
+            ..Self::default()
+        }
+    }
+
     /// Returns whether every kind has been listed. Until then, a missing object may well exist.
     pub(super) fn is_complete(&self) -> bool {
-        self.listed.len() == ObjectKind::ALL.len()
+        self.unlisted.is_empty()
     }
 
     pub(super) fn apply(&mut self, event: Event) {
@@ -35,17 +50,35 @@ impl Cache {
                 }
             }
             Event::Deleted(key) => self.remove(key),
-            Event::Listed(kind, keys) => {
-                self.listed.insert(kind);
+            Event::Listed(scope, keys) => {
+                self.unlisted.remove(&scope);
                 // Versions go back when Kubernetes is restored from a backup.
-                self.ahead.retain(|key, _| key.kind != kind);
-                for key in self.cluster.keys(kind) {
-                    if !keys.contains(&key) {
-                        self.remove(key);
-                    }
+                self.ahead.retain(|key, _| !scope.contains(key));
+                let is_gone = |key: &Key| scope.contains(key) && !keys.contains(key);
+                self.dropped_secrets.retain(|key| !is_gone(key));
+                for key in self.cluster.keys(scope.kind).into_iter().filter(is_gone) {
+                    self.remove(key);
+                }
+            }
+            Event::Forbidden(scope) => {
+                self.unlisted.remove(&scope);
+            }
+        }
+    }
+
+    /// Drops the Secrets that the class no longer uses. Returns those to fetch before the next translation.
+    pub(super) fn select_secrets(&mut self, class: &str) -> Vec<Key> {
+        if mem::take(&mut self.are_references_stale) {
+            self.referenced_secrets = self.cluster.referenced_secrets(class);
+            for key in self.cluster.keys(ObjectKind::Secret) {
+                if !self.referenced_secrets.contains(&key) {
+                    self.cluster.remove(&key);
+                    self.dropped_secrets.insert(key);
                 }
             }
         }
+        let missing = self.referenced_secrets.intersection(&self.dropped_secrets);
+        missing.cloned().collect()
     }
 
     /// Stores the response to a write, which earlier events then cannot undo.
@@ -57,23 +90,33 @@ impl Cache {
     }
 
     fn put(&mut self, Object { key, value, .. }: Object) {
-        match self.cluster.put(key.clone(), value) {
-            Ok(change) => self.note(key, change),
-            Err(error) => {
-                // The error can quote a value.
-                let error = (key.kind != ObjectKind::Secret).then(|| error.to_string());
-                tracing::warn!(kind = key.kind.kind(), namespace = %key.namespace, name = %key.name, error, "cannot read an object");
-            }
+        if key.kind == ObjectKind::Secret && !self.referenced_secrets.contains(&key) {
+            self.dropped_secrets.insert(key);
+            return;
         }
+        self.dropped_secrets.remove(&key);
+        let change = self.cluster.put(key.clone(), value);
+        if change == Change::Spec
+            && let Some(error) = self.cluster.errors(&key).first()
+        {
+            tracing::warn!(kind = key.kind.kind(), namespace = %key.namespace, name = %key.name, %error, "cannot read an object");
+        }
+        self.note(key, change);
     }
 
     fn remove(&mut self, key: Key) {
+        self.dropped_secrets.remove(&key);
         self.ahead.remove(&key);
         let change = self.cluster.remove(&key);
         self.note(key, change);
     }
 
     fn note(&mut self, key: Key, change: Change) {
+        self.are_references_stale |= change == Change::Spec
+            && matches!(
+                key.kind,
+                ObjectKind::Gateway | ObjectKind::ListenerSet | ObjectKind::ReferenceGrant
+            );
         // The first translation covers everything.
         if !self.is_complete() {
             return;

@@ -1,7 +1,8 @@
 //! The event loop. It has no debounce: the events that arrive during one write form the next batch.
 
-use std::{mem, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, mem, sync::Arc, time::Duration};
 
+use hyper::StatusCode;
 use kube::{Client, ResourceExt as _};
 use tidegate_model::gateway::Reason;
 use tokio::{
@@ -19,14 +20,16 @@ use crate::{
     arguments::Arguments,
     control_plane::Connector,
     error::ControllerError,
-    kubernetes::{self, CallError, Event, Object},
+    kubernetes::{self, CallError, Event, Object, Scope},
     objects::{Key, ObjectKind},
     sync::problem,
 };
 
-const EVENTS_MAX: usize = 256;
+/// A queued event is a JSON tree, many times the size of what the cache keeps of it.
+const EVENTS_MAX: usize = 64;
 const CONCURRENT_PATCHES: usize = 8;
-const SERVICE_RETRY_DELAY: Duration = Duration::from_secs(10);
+const FETCH_RETRY_DELAY: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 struct Patched {
     key: Key,
@@ -41,7 +44,9 @@ pub(crate) struct Controller {
     statuses: Statuses,
     patches: JoinSet<Patched>,
     patch_permits: Arc<Semaphore>,
-    service_retry: Option<Instant>,
+    forbidden_secrets: BTreeSet<Key>,
+    /// When to try failed Services and forbidden Secrets again.
+    retry: Option<Instant>,
 }
 
 impl Controller {
@@ -53,7 +58,8 @@ impl Controller {
             statuses: Statuses::default(),
             patches: JoinSet::new(),
             patch_permits: Arc::new(Semaphore::new(CONCURRENT_PATCHES)),
-            service_retry: None,
+            forbidden_secrets: BTreeSet::new(),
+            retry: None,
         }
     }
 
@@ -61,8 +67,12 @@ impl Controller {
     pub(crate) async fn run(mut self) -> Result<(), ControllerError> {
         let (sender, mut receiver) = mpsc::channel::<Event>(EVENTS_MAX);
         let mut watches = JoinSet::new();
-        for kind in ObjectKind::ALL {
-            watches.spawn(kubernetes::watch(self.client.clone(), kind, sender.clone()));
+        for scope in Scope::all(&self.desired.settings.secret_namespaces) {
+            watches.spawn(kubernetes::watch(
+                self.client.clone(),
+                scope,
+                sender.clone(),
+            ));
         }
         let mut deadline = None;
         loop {
@@ -90,15 +100,16 @@ impl Controller {
 
     /// Does all that is due, and returns when more will be.
     async fn reconcile(&mut self) -> Option<Instant> {
+        // A translation without them would take working certificates from the edges.
+        if !self.fetch_secrets().await {
+            return Some(Instant::now() + FETCH_RETRY_DELAY);
+        }
         if self.session.list().await {
             self.desired.invalidate();
         }
-        if self
-            .service_retry
-            .take_if(|due| *due <= Instant::now())
-            .is_some()
-        {
+        if self.retry.take_if(|due| *due <= Instant::now()).is_some() {
             self.desired.retry_services();
+            self.forbidden_secrets.clear();
         }
         if self
             .desired
@@ -129,11 +140,37 @@ impl Controller {
         [
             self.session.deadline(now),
             self.statuses.deadline(now),
-            self.service_retry,
+            self.retry,
         ]
         .into_iter()
         .flatten()
         .min()
+    }
+
+    /// Fetches the Secrets that have come into use. Returns false if the API server is failing.
+    async fn fetch_secrets(&mut self) -> bool {
+        let Desired {
+            cache, settings, ..
+        } = &mut self.desired;
+        for key in cache.select_secrets(&settings.class) {
+            if self.forbidden_secrets.contains(&key) {
+                continue;
+            }
+            match kubernetes::get(self.client.clone(), &key).await {
+                Ok(Some(secret)) => cache.apply(Event::Put(Object::new(key.kind, secret))),
+                Ok(None) => cache.apply(Event::Deleted(key)),
+                Err(error) => {
+                    tracing::warn!(namespace = %key.namespace, name = %key.name, %error, "cannot fetch a secret");
+                    if !error.is(StatusCode::FORBIDDEN) {
+                        return false;
+                    }
+                    // A namespace that removes the controller's Role must not stop the others.
+                    self.forbidden_secrets.insert(key);
+                    self.retry = Some(Instant::now() + RETRY_DELAY);
+                }
+            }
+        }
+        true
     }
 
     /// Writes the Gateways' Services, except those that have just failed.
@@ -168,7 +205,7 @@ impl Controller {
                 tracing::warn!(%name, %error, "cannot write the service of a gateway");
                 let message = format!("cannot write the Service {namespace}/{name}: {error}");
                 failed_services.insert(name, problem(Reason::Rejected, &message));
-                self.service_retry = Some(Instant::now() + SERVICE_RETRY_DELAY);
+                self.retry = Some(Instant::now() + RETRY_DELAY);
             }
         }
     }

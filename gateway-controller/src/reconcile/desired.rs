@@ -7,13 +7,13 @@ use std::{
 
 use k8s_openapi::{api::core::v1::Service, apimachinery::pkg::util::intstr::IntOrString};
 use kube::ResourceExt as _;
-use tidegate_model::gateway::{Gateway, Port, Problem};
+use tidegate_model::gateway::{Gateway, Port, Problem, ROUTES_PER_TAG};
 
-use super::cache::Cache;
+use super::{cache::Cache, route_shares::RouteShares};
 use crate::{
     objects::{Key, ObjectKind},
     sync::{Differ, Kind, Manifest},
-    translate::{self, Context, Gateways, RouteSummary, Settings},
+    translate::{self, Context, Gateways, RouteSummary, Settings, names},
 };
 
 /// The current translation of the cluster.
@@ -24,6 +24,7 @@ pub(super) struct Desired {
     pub(super) routes: BTreeMap<Key, RouteSummary>,
     /// The Services that could not be written, by name.
     pub(super) failed_services: BTreeMap<String, Problem>,
+    pub(super) shares: RouteShares,
     reserved_ports: BTreeSet<u16>,
     stale_routes: BTreeSet<Key>,
     are_gateways_stale: bool,
@@ -32,9 +33,10 @@ pub(super) struct Desired {
 
 impl Desired {
     pub(super) fn new(settings: Settings) -> Self {
-        let (cache, reserved_ports) = (Cache::default(), BTreeSet::new());
+        let (cache, reserved_ports) = (Cache::new(&settings.secret_namespaces), BTreeSet::new());
         Self {
             gateways: translate::gateways(&cache.cluster, &settings, &reserved_ports),
+            shares: RouteShares::new(settings.namespace_share(ROUTES_PER_TAG)),
             cache,
             settings,
             routes: BTreeMap::new(),
@@ -77,18 +79,36 @@ impl Desired {
         }
         let gateways =
             translate::gateways(&self.cache.cluster, &self.settings, &self.reserved_ports);
-        self.are_all_routes_stale |= !gateways.attaches_like(&self.gateways);
+        let changed = gateways.changed_parents(&self.gateways);
+        if !changed.is_empty() {
+            for (key, route) in &self.cache.cluster.routes {
+                let mut parents = route
+                    .spec
+                    .parent_refs
+                    .iter()
+                    .filter_map(|it| it.parent(key));
+                if parents.any(|it| changed.contains(&it)) {
+                    self.stale_routes.insert(key.clone());
+                }
+            }
+        }
         self.gateways = gateways;
         true
     }
 
     fn note(&mut self, key: Key) {
-        self.are_gateways_stale |= !key.kind.is_route();
+        self.are_gateways_stale |= match key.kind {
+            ObjectKind::Service => key.namespace == self.settings.namespace,
+            kind => !kind.is_route(),
+        };
         match key.kind {
             ObjectKind::HttpRoute | ObjectKind::GrpcRoute => {
                 self.stale_routes.insert(key);
             }
-            ObjectKind::Service | ObjectKind::ConfigMap => {
+            ObjectKind::Service
+            | ObjectKind::ConfigMap
+            | ObjectKind::ReferenceGrant
+            | ObjectKind::BackendTlsPolicy => {
                 let dependants = self
                     .routes
                     .iter()
@@ -96,8 +116,9 @@ impl Desired {
                 self.stale_routes
                     .extend(dependants.map(|(key, _)| key.clone()));
             }
-            ObjectKind::ReferenceGrant | ObjectKind::BackendTlsPolicy | ObjectKind::Namespace => {
-                self.are_all_routes_stale = true
+            ObjectKind::Namespace => {
+                let routes = self.routes.keys().filter(|it| it.namespace == key.name);
+                self.stale_routes.extend(routes.cloned());
             }
             ObjectKind::GatewayClass
             | ObjectKind::Gateway
@@ -142,9 +163,17 @@ impl Desired {
             let kinds = ObjectKind::ALL.into_iter().filter(|kind| kind.is_route());
             keys.extend(kinds.flat_map(|kind| self.cache.cluster.keys(kind)));
         }
-        for key in &keys {
-            let (summary, route) = translate::route(&self.context(), key);
-            match route {
+        for (key, summary) in keys.iter().filter_map(|it| self.routes.get_key_value(it)) {
+            self.shares.release(key, summary);
+        }
+        keys.extend(self.shares.take_waiting());
+        let id = |key: &Key| Kind::Route.id(&names::manifest(&self.settings.tag, key));
+        let mut ordered = Vec::from_iter(keys.iter().map(|key| (key, differ.is_own(&id(key)))));
+        // New routes get what the stored ones leave of a share.
+        ordered.sort_by_key(|&(_, is_stored)| !is_stored);
+        for (key, is_stored) in ordered {
+            let (mut summary, route) = translate::route(&self.context(), key);
+            match route.filter(|_| self.shares.admit(key, &mut summary, is_stored)) {
                 Some(route) => differ.put(Manifest::route(&summary.name, &route)),
                 None => differ.remove(Kind::Route.id(&summary.name)),
             }

@@ -3,6 +3,7 @@
 mod cache;
 mod controller;
 mod desired;
+mod route_shares;
 mod session;
 mod statuses;
 #[cfg(test)]

@@ -12,7 +12,7 @@ use super::desired::Desired;
 use crate::{
     objects::{Key, ObjectKind},
     sync::{Differ, Id, Kind, problem},
-    translate::{StatusPatch, other_statuses, route_status},
+    translate::{StatusPatch, names, other_statuses, route_status},
 };
 
 /// How long a status waits for edges, so that an object usually gets one patch.
@@ -85,9 +85,19 @@ impl Statuses {
             return;
         }
         self.touch_others(now);
-        let names = BTreeSet::from_iter(ids.iter().map(|id| id.name.as_str()));
+        let mut shortened = BTreeSet::new();
+        for id in ids.iter().filter(|id| id.kind == Kind::Route) {
+            if let Some(key) = names::route_key(&id.name) {
+                self.touch(key, now);
+            } else {
+                shortened.insert(id.name.as_str());
+            }
+        }
+        if shortened.is_empty() {
+            return;
+        }
         for (key, route) in &desired.routes {
-            if names.contains(route.name.as_str()) {
+            if shortened.contains(route.name.as_str()) {
                 self.touch(key.clone(), now);
             }
         }
@@ -140,16 +150,21 @@ impl Statuses {
     ) -> Vec<StatusPatch> {
         let (context, mut patches) = (sources.desired.context(), Vec::new());
         let room = (QUEUED_MAX + self.retries.len()).saturating_sub(self.busy.len());
-        self.routes.retain(|key, since| {
-            if patches.len() >= room || self.busy.contains(key) {
-                return true;
+        let mut done = Vec::new();
+        for (key, since) in &self.routes {
+            if patches.len() >= room {
+                break;
+            }
+            if self.busy.contains(key) {
+                continue;
             }
             let Some(route) = sources.desired.routes.get(key) else {
-                return false;
+                done.push(key.clone());
+                continue;
             };
             let problems = sources.problems(&Kind::Route.id(&route.name));
             if problems.iter().any(is_pending) && now < *since + PENDING_DELAY {
-                return true;
+                continue;
             }
             // After a start during an outage, only its status shows that a route was confirmed.
             if sources.differ.has_report()
@@ -157,8 +172,11 @@ impl Statuses {
             {
                 patches.extend(route_status(&context, key, route, &problems, time));
             }
-            false
-        });
+            done.push(key.clone());
+        }
+        for key in &done {
+            self.routes.remove(key);
+        }
         patches
     }
 
@@ -174,6 +192,10 @@ impl Statuses {
         let Some(since) = self.others.filter(|_| is_due) else {
             return Vec::new();
         };
+        // Counting routes and patching their Gateway must not slow a change on its way to the edges.
+        if sources.outage.is_none() && sources.differ.has_pending() && now < since + PENDING_DELAY {
+            return Vec::new();
+        }
         let problems = sources.gateway_problems();
         if problems.values().flatten().any(is_pending) && now < since + PENDING_DELAY {
             return Vec::new();

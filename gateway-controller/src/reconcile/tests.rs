@@ -9,11 +9,12 @@ use tokio::time::Instant;
 use super::{
     cache::Cache,
     desired::Desired,
+    route_shares::RouteShares,
     statuses::{Sources, Statuses},
 };
 use crate::{
     arguments::tests::parse,
-    kubernetes::{Event, Object},
+    kubernetes::{Event, Object, Scope},
     objects::ObjectKind,
     sync::{Differ, Write, problem},
     translate::StatusPatch,
@@ -63,7 +64,9 @@ impl Fixture {
         let mut desired = Desired::new(parse("").unwrap().settings());
         for kind in ObjectKind::ALL {
             assert!(!desired.cache.is_complete());
-            desired.cache.apply(Event::Listed(kind, HashSet::new()));
+            desired
+                .cache
+                .apply(Event::Listed(Scope::new(kind, ""), HashSet::new()));
         }
         let class = json!({"controllerName": "tidegate.io/tidegate"});
         let listeners = json!([{"name": "web", "port": 80, "protocol": "HTTP"}]);
@@ -135,8 +138,22 @@ fn an_event_translates_only_the_routes_that_it_concerns() {
     assert!(fixture.apply(Event::Put(route("b"))).is_empty());
     assert_eq!(fixture.apply(Event::Put(service("a", 80))), ["a"]);
     assert!(fixture.apply(Event::Put(service("c", 80))).is_empty());
+    for (kind, namespace, count) in [
+        (ObjectKind::Namespace, "", 0),
+        (ObjectKind::Gateway, "shop", 0),
+        (ObjectKind::BackendTlsPolicy, "team", 0),
+        (ObjectKind::BackendTlsPolicy, "shop", 2),
+        (ObjectKind::ReferenceGrant, "team", 1),
+    ] {
+        let mut other = object(kind, "other", &json!({"gatewayClassName": "tidegate"}));
+        other.key.namespace = namespace.to_owned();
+        assert_eq!(fixture.apply(Event::Put(other)).len(), count, "{kind:?}");
+    }
     assert_eq!(
-        fixture.apply(Event::Listed(ObjectKind::Gateway, HashSet::new())),
+        fixture.apply(Event::Listed(
+            Scope::new(ObjectKind::Gateway, ""),
+            HashSet::new()
+        )),
         ["a", "b"]
     );
 }
@@ -148,7 +165,7 @@ fn a_list_deletes_what_the_watch_has_missed() {
     fixture.apply(Event::Put(route("b")));
     fixture.confirm();
     fixture.apply(Event::Listed(
-        ObjectKind::HttpRoute,
+        Scope::new(ObjectKind::HttpRoute, ""),
         HashSet::from([route("b").key]),
     ));
     let writes = fixture.differ.round(fixture.now);
@@ -226,4 +243,50 @@ fn a_failed_patch_is_repeated_later() {
     fixture.statuses.failed(key, fixture.now);
     assert!(fixture.patches(4).is_empty());
     assert_eq!(fixture.patches(1).len(), 1);
+}
+
+#[test]
+fn a_route_beyond_the_share_waits_and_displaces_none() {
+    let mut fixture = Fixture::new();
+    fixture.desired.shares = RouteShares::new(1);
+    fixture.apply(Event::Put(route("b")));
+    fixture.confirm();
+    fixture.desired.invalidate();
+    fixture.apply(Event::Put(route("a")));
+    assert!(fixture.differ.round(fixture.now).is_empty());
+    let status = fixture.patches(0)[0].patch.to_string();
+    assert!(status.contains("NamespaceLimitExceeded"), "{status}");
+    fixture.apply(Event::Deleted(route("b").key));
+    let writes = fixture.differ.round(fixture.now);
+    assert!(matches!(&writes[..], [Write::Apply(_), Write::Delete(_)]));
+}
+
+#[test]
+fn a_poll_reaches_the_routes_of_whole_and_shortened_names() {
+    for name in ["a.b".to_owned(), "a".repeat(200)] {
+        let mut f = Fixture::new();
+        f.apply(Event::Put(route(&name)));
+        f.confirm();
+        f.statuses = Statuses::default();
+        let touched = f.differ.take_touched();
+        f.statuses.touch_resources(&touched, &f.desired, f.now);
+        assert!(f.patches(0).iter().any(|it| it.key.name == name));
+    }
+}
+
+#[test]
+fn only_the_secrets_in_use_are_kept() {
+    let mut cache = Fixture::new().desired.cache;
+    let secret = || object(ObjectKind::Secret, "tls", &Value::Null);
+    cache.apply(Event::Put(secret()));
+    for (class, count) in [("other", 0), ("tidegate", 1), ("other", 0), ("tidegate", 1)] {
+        let listener = json!({"tls": {"certificateRefs": [{"name": "tls"}, {"name": "absent"}]}});
+        let spec = json!({"gatewayClassName": class, "listeners": [listener]});
+        cache.apply(Event::Put(object(ObjectKind::Gateway, "main", &spec)));
+        assert_eq!(cache.select_secrets("tidegate").len(), count);
+        cache.apply(Event::Put(secret()));
+        let elsewhere = Scope::new(ObjectKind::Secret, "team");
+        cache.apply(Event::Listed(elsewhere, HashSet::new()));
+        assert_eq!(cache.cluster.secrets.len(), count);
+    }
 }

@@ -3,34 +3,21 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
-    time::Duration,
 };
 
 use tidegate_model::gateway::{Problem, Reason};
-use tidegate_net::Backoff;
 use tidegate_proto::admin::v1::GetRoutingStatusResponse;
 use tokio::time::Instant;
 
 use super::{
+    change::Change,
     manifest::{Id, Kind, Manifest, Stored},
     report::{Report, problem},
     write::{Write, first_batch},
 };
 
-/// How long the owner of a protected route has to recreate it.
-const RECREATION_TIME: Duration = Duration::from_secs(120);
 /// Each deletion is a call, for which new routes wait.
 const ROUND_DELETIONS: usize = 16;
-const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(30));
-
-/// A change that is not stored yet.
-struct Change {
-    /// `None` for a deletion.
-    manifest: Option<Manifest>,
-    /// Why it was rejected, and when to try again.
-    rejection: Option<(Problem, Instant)>,
-    backoff: Backoff,
-}
 
 /// The resources of one tag.
 #[derive(Default)]
@@ -43,6 +30,8 @@ pub(crate) struct Differ {
     report: Option<Report>,
     /// The revision of the last poll, unless the controller has written since.
     revision: Option<u64>,
+    /// Resources that were written or listed after the last poll began.
+    unpolled: BTreeSet<Id>,
     /// Resources whose problems may have changed.
     touched: BTreeSet<Id>,
 }
@@ -62,6 +51,8 @@ impl Differ {
                 _ => self.release_ports(&known),
             }
         }
+        let unknown = listed.iter().filter(|(_, it)| it.write == self.writes);
+        self.unpolled.extend(unknown.map(|(id, _)| id.clone()));
         self.stored = listed;
     }
 
@@ -112,14 +103,7 @@ impl Differ {
             .get(&id)
             .is_none_or(|known| digest(&known.manifest) != digest(&manifest))
         {
-            self.changes.insert(
-                id,
-                Change {
-                    manifest,
-                    rejection: None,
-                    backoff: BACKOFF,
-                },
-            );
+            self.changes.insert(id, Change::new(manifest));
         }
     }
 
@@ -155,9 +139,6 @@ impl Differ {
         }
         if is_last {
             writes.extend(deletions(Kind::Route).take(ROUND_DELETIONS));
-        }
-        // A deletion can delay the retries.
-        if is_last && deletions(Kind::Route).next().is_none() {
             writes.extend(self.retry(now));
         }
         writes
@@ -183,28 +164,10 @@ impl Differ {
             etag,
             is_own: true,
             bound_ports: manifest.bound_ports.clone(),
-            protected_namespace: manifest.protected_namespace(),
             write: self.writes,
         };
+        self.unpolled.insert(manifest.id.clone());
         self.stored.insert(manifest.id.clone(), stored);
-    }
-
-    /// Before a protected route is deleted, delays the rejected routes that could take its requests.
-    pub(crate) fn deleting(&mut self, id: &Id, now: Instant) {
-        let stored = self.stored.get(id);
-        let Some(owner) = stored.and_then(|it| it.protected_namespace.as_ref()) else {
-            return;
-        };
-        for change in self.changes.values_mut() {
-            if let Some((_, due)) = &mut change.rejection
-                && let Some(manifest) = &change.manifest
-                && manifest
-                    .protected_namespace()
-                    .is_some_and(|it| it != *owner)
-            {
-                *due = now + RECREATION_TIME;
-            }
-        }
     }
 
     pub(crate) fn deleted(&mut self, id: &Id) {
@@ -278,15 +241,13 @@ impl Differ {
     /// Records a poll that began after `writes` writes. Returns whether another client has changed the resources.
     pub(crate) fn polled(&mut self, writes: u64, status: &GetRoutingStatusResponse) -> bool {
         let report = Report::new(writes, &status.problems);
-        for (id, stored) in &self.stored {
-            let known = self
-                .report
-                .as_ref()
-                .filter(|known| known.writes >= stored.write);
-            if known.is_none_or(|known| known.problems(id).ne(report.problems(id))) {
-                self.touched.insert(id.clone());
-            }
+        match self.report.as_ref().and_then(|it| it.differences(&report)) {
+            Some(ids) => self.touched.extend(ids),
+            None => self.touched.extend(self.stored.keys().cloned()),
         }
+        let is_covered = |id: &Id| self.stored.get(id).is_none_or(|it| it.write <= writes);
+        self.touched
+            .extend(self.unpolled.extract_if(.., is_covered));
         self.report = Some(report);
         if status.settled {
             self.released_ports.retain(|_, write| *write > writes);

@@ -71,11 +71,6 @@ impl Manifest {
         }
     }
 
-    /// Returns the namespace of a route that names an API.
-    pub(super) fn protected_namespace(&self) -> Option<String> {
-        self.protected.as_ref().map(|it| it.namespace.clone())
-    }
-
     fn new(id: Id, spec: &impl Serialize) -> Self {
         let manifest = json!({
             "apiVersion": Edition::V1.api_version(),
@@ -102,7 +97,6 @@ pub(crate) struct Stored {
     pub(super) etag: String,
     pub(super) is_own: bool,
     pub(super) bound_ports: Vec<u16>,
-    pub(super) protected_namespace: Option<String>,
     /// The number of the write that stored it, or of the list that found it.
     pub(super) write: u64,
 }
@@ -114,15 +108,12 @@ impl Stored {
             Kind::Gateway => Gateway::read(document).map(|it| Manifest::gateway(&id.name, &it)),
             Kind::Route => Route::read(document).map(|it| Manifest::route(&id.name, &it)),
         };
-        let manifest = manifest.ok();
-        let protected_namespace = manifest.as_ref().and_then(Manifest::protected_namespace);
-        let (digest, ports) = manifest.map(|it| (it.digest, it.bound_ports)).unzip();
+        let (digest, ports) = manifest.ok().map(|it| (it.digest, it.bound_ports)).unzip();
         Self {
             digest,
             etag,
             is_own: managed_by(document) == Some(manager),
             bound_ports: ports.unwrap_or_default(),
-            protected_namespace,
             write: 0,
         }
     }

@@ -1,5 +1,6 @@
 //! What the control plane has, what it should have, and the writes between the two. No I/O, and no clock.
 
+mod change;
 mod differ;
 mod fallback;
 mod manifest;

@@ -59,6 +59,13 @@ impl Report {
             .chain(&self.of_all)
     }
 
+    /// Returns the resources that have other problems in `other`, or `None` if all have.
+    pub(super) fn differences(&self, other: &Self) -> Option<Vec<Id>> {
+        let ids = self.of_one.keys().chain(other.of_one.keys());
+        let changed = ids.filter(|&id| self.of_one.get(id) != other.of_one.get(id));
+        (self.of_all == other.of_all).then(|| changed.cloned().collect())
+    }
+
     pub(super) fn has_pending(&self) -> bool {
         let mut problems = self.of_one.values().flatten().chain(&self.of_all);
         problems.any(|problem| problem.reason == Reason::Pending)

@@ -72,7 +72,6 @@ fn round(differ: &mut Differ, now: Instant) -> Vec<String> {
             }
             Write::Delete(id) => {
                 log.push(format!("delete {}", id.name));
-                differ.deleting(id, now);
                 differ.deleted(id);
             }
             Write::FailClosed(id, _) => log.push(format!("close {}", id.name)),
@@ -193,30 +192,6 @@ fn a_rejected_update_with_an_api_fails_closed_until_it_is_reverted() {
     assert_eq!(reasons(&differ, "bad"), Some(vec![Reason::Rejected]));
     differ.put(route("bad", 1));
     assert_eq!(differ.next_write(now), Some(now));
-}
-
-#[test]
-fn a_rejected_route_waits_while_another_namespace_may_recreate_its_own() {
-    for (namespace, api, seconds) in [
-        ("blog", Some("posts"), 120),
-        ("blog", None, 0),
-        ("shop", Some("posts"), 0),
-    ] {
-        let owner = Route {
-            namespace: namespace.to_owned(),
-            ..spec(1, api)
-        };
-        let (mut differ, now) = having(&[Manifest::route("owner", &owner)]);
-        differ.put(Manifest::route("bad", &spec(2, Some("orders"))));
-        assert_eq!(round(&mut differ, now), ["bad", "close bad"]);
-        let due = differ.next_write(now).unwrap();
-        differ.remove(Kind::Route.id("owner"));
-        assert_eq!(round(&mut differ, due), ["delete owner"]);
-        assert_eq!(
-            differ.next_write(due),
-            Some(due + Duration::from_secs(seconds))
-        );
-    }
 }
 
 #[test]

@@ -2,6 +2,8 @@
 
 use tidegate_model::{Violation, gateway::Problem};
 
+use crate::objects::{Cluster, Key};
+
 /// Keeps a message within the limits of conditions and of a manifest's `invalid` fields.
 const MESSAGE_BYTES_MAX: usize = 1024;
 
@@ -26,6 +28,7 @@ pub(super) enum Reason {
     InvalidRouteKinds,
     ListenersNotResolved,
     ListenersNotValid,
+    NamespaceLimitExceeded,
     NoMatchingListenerHostname,
     NoMatchingParent,
     NoValidCACertificate,
@@ -79,6 +82,18 @@ pub(super) fn require_valid(violations: &[Violation]) -> Result<(), Cause> {
     violations.first().map_or(Ok(()), |first| {
         Err(Reason::UnsupportedValue.because(first.to_string()))
     })
+}
+
+/// Returns the first field of an object that could not be read.
+pub(super) fn unreadable(cluster: &Cluster, key: &Key) -> Option<Cause> {
+    let error = cluster.errors(key).first()?;
+    Some(Reason::Invalid.because(error.to_string()))
+}
+
+pub(super) fn share_exceeded(reason: Reason, namespace: &str, limit: usize, what: &str) -> Cause {
+    reason.because(format!(
+        "the namespace {namespace} has reached its limit of {what} ({limit}); remove some, or raise gatewayApi.namespaceSharePercent"
+    ))
 }
 
 pub(super) fn unsupported(what: &str) -> Cause {

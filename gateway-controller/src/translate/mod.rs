@@ -3,7 +3,7 @@
 mod cause;
 mod context;
 mod gateway;
-mod names;
+pub(crate) mod names;
 mod references;
 mod routes;
 mod settings;

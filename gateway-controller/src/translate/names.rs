@@ -8,7 +8,7 @@ const DIGEST_DIGITS: usize = 16;
 const LABEL_BYTES_MAX: usize = 63;
 
 /// Returns the name of the manifest of a Gateway or a route.
-pub(super) fn manifest(tag: &str, key: &Key) -> String {
+pub(crate) fn manifest(tag: &str, key: &Key) -> String {
     let infix = match key.kind {
         ObjectKind::HttpRoute => "http.",
         ObjectKind::GrpcRoute => "grpc.",
@@ -18,6 +18,16 @@ pub(super) fn manifest(tag: &str, key: &Key) -> String {
         &format!("{tag}.{}.{infix}{}", key.namespace, key.name),
         NAME_BYTES_MAX,
     )
+}
+
+/// Returns the route that a manifest is named after, unless the name is shortened.
+pub(crate) fn route_key(manifest: &str) -> Option<Key> {
+    let mut parts = manifest.splitn(4, '.');
+    let (tag, namespace, name) = (parts.next()?, parts.next()?, parts.nth(1)?);
+    let keys =
+        [ObjectKind::HttpRoute, ObjectKind::GrpcRoute].map(|kind| Key::new(kind, namespace, name));
+    keys.into_iter()
+        .find(|key| !name.contains('_') && self::manifest(tag, key) == manifest)
 }
 
 /// Returns the name that a listener of a Gateway or a ListenerSet has in manifests.

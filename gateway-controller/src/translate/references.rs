@@ -2,7 +2,10 @@
 
 use tidegate_model::gateway::TlsCertificate;
 
-use super::cause::{Cause, Reason};
+use super::{
+    cause::{Cause, Reason},
+    settings::Settings,
+};
 use crate::objects::{Cluster, Key, ObjectKind, reference::Reference};
 
 /// Returns the key of a permitted target. An error does not reveal whether the target exists.
@@ -18,7 +21,10 @@ pub(super) fn target(
         return Err(wrong_kind.because(format!("{name} must be a {kind} of the core group")));
     };
     if !cluster.permits(from, &key) {
-        let message = format!("no ReferenceGrant permits {from} to use {key}");
+        let mut message = format!("no ReferenceGrant permits {from} to use {key}");
+        if cluster.has_unreadable_grant(&key.namespace) {
+            message.push_str("; one in that namespace cannot be read");
+        }
         return Err(Reason::RefNotPermitted.because(message));
     }
     Ok(key)
@@ -27,6 +33,7 @@ pub(super) fn target(
 /// Returns the key pair of a Secret. Every error but a missing grant has the reason `invalid`.
 pub(super) fn certificate(
     cluster: &Cluster,
+    settings: &Settings,
     from: &Key,
     reference: &Reference,
     invalid: Reason,
@@ -35,7 +42,12 @@ pub(super) fn certificate(
     let message = match cluster.secrets.get(&key).map(Box::as_ref) {
         Some(Ok(certificate)) => return Ok(certificate.clone()),
         Some(Err(expected)) => format!("{key} must contain {expected}"),
-        None => format!("{key} does not exist, or its type is not kubernetes.io/tls"),
+        None if !settings.reads_secrets_in(&key.namespace) => {
+            format!("{key} is outside gatewayApi.secretNamespaces")
+        }
+        None => {
+            format!("{key} does not exist, cannot be read, or its type is not kubernetes.io/tls")
+        }
     };
     Err(invalid.because(message))
 }

@@ -3,7 +3,7 @@
 use tidegate_model::gateway::BackendTls;
 
 use super::{
-    cause::{Cause, Reason},
+    cause::{Cause, Reason, unreadable},
     references::ca_bundle,
 };
 use crate::objects::{
@@ -29,6 +29,21 @@ pub(super) fn select<'a>(
         .min_by_key(|(key, policy)| policy.metadata.rank(key))
 }
 
+/// Returns a policy that may be meant for the Service, because its targets are unreadable.
+pub(super) fn select_unreadable<'a>(
+    cluster: &'a Cluster,
+    service: &Key,
+) -> Option<(&'a Key, &'a Policy)> {
+    cluster
+        .policies_in(&service.namespace)
+        .find(|(key, policy)| has_unreadable_targets(cluster, key, policy))
+}
+
+pub(super) fn has_unreadable_targets(cluster: &Cluster, key: &Key, policy: &Policy) -> bool {
+    let mut errors = cluster.errors(key).iter();
+    errors.any(|it| policy.spec.target_refs.is_empty() || it.is_in("spec.targetRefs"))
+}
+
 pub(super) struct ResolvedPolicy {
     /// The settings, or why the policy is not accepted.
     pub tls: Result<BackendTls, Cause>,
@@ -37,6 +52,12 @@ pub(super) struct ResolvedPolicy {
 }
 
 pub(super) fn resolve(cluster: &Cluster, key: &Key, policy: &Policy) -> ResolvedPolicy {
+    if let Some(cause) = unreadable(cluster, key) {
+        return ResolvedPolicy {
+            tls: Err(cause),
+            unresolved: None,
+        };
+    }
     let validation = &policy.spec.validation;
     let bundle = ca_bundle(
         cluster,

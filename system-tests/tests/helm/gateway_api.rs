@@ -42,6 +42,21 @@ fn one_value_connects_controller_job_and_edges() -> anyhow::Result<()> {
 }
 
 #[test]
+fn the_right_to_secrets_can_be_limited_to_namespaces() -> anyhow::Result<()> {
+    let set = "gatewayApi.secretNamespaces={shop,web}";
+    let objects = Release::new("tidegate")?.render(ENABLED, set)?;
+    let controller = find(&objects, "Deployment", "tidegate-gateway-controller")?;
+    assert!(has_flag(controller, "--secret-namespaces=shop,web"));
+    let roles = objects.iter().filter(|it| {
+        text(&it["metadata"]["name"]).contains("gateway-controller")
+            && it["rules"].to_string().contains("secrets")
+    });
+    let namespaces = Vec::from_iter(roles.map(|it| text(&it["metadata"]["namespace"])));
+    assert_eq!(namespaces, ["shop", "web"]);
+    Ok(())
+}
+
+#[test]
 fn a_release_without_nodes_takes_a_token() -> anyhow::Result<()> {
     let set = format!("{REMOTE},gatewayApi.token=t,gatewayApi.ca=-----BEGIN");
     let objects = Release::new("tidegate")?.render(ENABLED, &set)?;

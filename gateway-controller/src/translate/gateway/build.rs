@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use tidegate_model::gateway::{Gateway, Port};
 
 use super::{
-    addresses,
+    addresses, infrastructure,
     listeners::PortBuilder,
     ports::PortAllocator,
     service::{self, DesiredService},
+    shares::Shares,
     state::{GatewayState, Gateways, Listener, ParentState},
 };
 use crate::{
@@ -19,7 +20,7 @@ use crate::{
         status::IP_ADDRESS,
     },
     translate::{
-        cause::{Cause, Reason},
+        cause::{Cause, Reason, unreadable},
         names, references,
         settings::Settings,
     },
@@ -39,6 +40,7 @@ pub fn gateways(
         cluster,
         settings,
         allocator: PortAllocator::new(settings.ports.clone(), &services, reserved_ports),
+        shares: Shares::new(settings),
         listener_sets: listener_sets(cluster),
         output: Gateways::default(),
     };
@@ -49,9 +51,18 @@ pub fn gateways(
         let mut ours = Vec::from_iter(&cluster.gateways);
         ours.retain(|(_, gateway)| gateway.spec.gateway_class_name == settings.class);
         ours.sort_by_cached_key(|(key, gateway)| gateway.metadata.rank(key));
+        for &(key, _) in &ours {
+            if let Some(stored) = services.get(names::service(&settings.class, key).as_str()) {
+                builder.shares.count_stored(key, stored);
+            }
+        }
         for (key, gateway) in ours {
+            let rejected = class_rejection(cluster, &class_key, class)
+                .or_else(|| unreadable(cluster, key))
+                .or_else(|| rejection(&gateway.spec))
+                .or_else(|| builder.shares.rejection(key));
             let stored = services.remove(names::service(&settings.class, key).as_str());
-            builder.add(class, key, &gateway.spec, stored);
+            builder.add(class, key, &gateway.spec, stored, rejected);
         }
     }
     builder.output.obsolete_services = services.into_keys().map(str::to_owned).collect();
@@ -59,13 +70,18 @@ pub fn gateways(
 }
 
 /// Returns why the controller's own class is not accepted.
-pub(in crate::translate) fn class_rejection(class: &GatewayClass) -> Option<Cause> {
+pub(in crate::translate) fn class_rejection(
+    cluster: &Cluster,
+    key: &Key,
+    class: &GatewayClass,
+) -> Option<Cause> {
     let message = "the parametersRef of a GatewayClass is not supported";
     class
         .spec
         .parameters_ref
         .is_some()
         .then(|| Reason::InvalidParameters.because(message))
+        .or_else(|| Some(unreadable(cluster, key)?.at(&key.to_string())))
 }
 
 /// The ListenerSets that refer to each Gateway, in the order of their precedence.
@@ -90,6 +106,7 @@ struct Builder<'a> {
     cluster: &'a Cluster,
     settings: &'a Settings,
     allocator: PortAllocator,
+    shares: Shares,
     listener_sets: ListenerSets<'a>,
     output: Gateways,
 }
@@ -101,11 +118,12 @@ impl Builder<'_> {
         key: &Key,
         spec: &GatewaySpec,
         stored: Option<&Service>,
+        rejected: Option<Cause>,
     ) {
         let settings = self.settings;
-        let rejected = class_rejection(class).or_else(|| rejection(spec));
         let mut ports = self.add_listeners(key, spec, rejected);
         let bound: BTreeMap<_, _> = ports.iter().map(|it| (it.port, it.bound())).collect();
+        self.shares.count(key, bound.keys().copied().collect());
         let desired = DesiredService {
             settings,
             class_uid: &class.metadata.uid,
@@ -113,13 +131,15 @@ impl Builder<'_> {
             address: addresses::requested(spec),
             ports: &bound,
         };
-        self.output.services.extend(desired.update(stored));
+        let mut built = desired.build();
+        let ignored_fields =
+            infrastructure::propagate(settings, &spec.infrastructure, &mut built.metadata);
+        self.output.services.extend(desired.update(built, stored));
 
         let reference = spec.tls.backend.client_certificate_ref.as_ref();
+        let invalid = Reason::InvalidClientCertificateRef;
         let certificate = reference
-            .map(|it| {
-                references::certificate(self.cluster, key, it, Reason::InvalidClientCertificateRef)
-            })
+            .map(|it| references::certificate(self.cluster, settings, key, it, invalid))
             .transpose();
         let assigned = stored.map(addresses::assigned).unwrap_or_default();
         let service = format!(
@@ -131,6 +151,7 @@ impl Builder<'_> {
         let state = GatewayState {
             address_error: addresses::error(spec, &service, &assigned),
             addresses: assigned,
+            ignored_fields,
             backend_certificate_error: certificate.as_ref().err().cloned(),
             listener_sets: sets.map(|&(key, _)| key.clone()).collect(),
         };
@@ -156,12 +177,16 @@ impl Builder<'_> {
         spec: &GatewaySpec,
         rejected: Option<Cause>,
     ) -> Vec<Port> {
+        let sets = self.listener_sets.get(key).into_iter().flatten();
+        let added = sets.clone().flat_map(|(_, set)| &set.spec.listeners);
+        let wanted = BTreeSet::from_iter(added.chain(&spec.listeners).map(|it| it.port));
         let mut builder = PortBuilder {
             cluster: self.cluster,
             settings: self.settings,
             gateway: key,
             frontend: &spec.tls.frontend,
             allocator: rejected.is_none().then_some(&mut self.allocator),
+            budget: self.shares.budget(key, &wanted),
             ports: BTreeMap::new(),
         };
         let parent = |rejected, listeners| ParentState {
@@ -173,13 +198,17 @@ impl Builder<'_> {
         // A missing certificate does not reject a Gateway: its ListenerSets must keep working.
         let rejected = rejected.or_else(|| require_any(&listeners, |it| it.in_manifest));
         let allowed = &spec.allowed_listeners.namespaces;
-        for &(set_key, set) in self.listener_sets.get(key).into_iter().flatten() {
+        for &(set_key, set) in sets {
             let state = if !self.cluster.allows(allowed, key, set_key) {
                 let message = format!("the allowedListeners of {key} exclude this namespace");
                 parent(Some(Reason::NotAllowed.because(message)), Vec::new())
             } else if rejected.is_some() {
                 let message = format!("{key} is not accepted");
                 parent(Some(Reason::ParentNotAccepted.because(message)), Vec::new())
+            } else if let Some(cause) = unreadable(self.cluster, set_key) {
+                // Its listeners get no routes, but keep their hosts from wider listeners.
+                builder.add(set_key, &set.spec.listeners);
+                parent(Some(cause), Vec::new())
             } else {
                 let listeners = builder.add(set_key, &set.spec.listeners);
                 parent(require_any(&listeners, Listener::is_served), listeners)

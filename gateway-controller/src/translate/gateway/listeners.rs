@@ -7,7 +7,7 @@ use tidegate_model::gateway::{
     TlsCertificate,
 };
 
-use super::{ports::PortAllocator, state::Listener};
+use super::{ports::PortAllocator, shares::PortBudget, state::Listener};
 use crate::{
     objects::{
         Cluster, Key, ObjectKind,
@@ -29,6 +29,7 @@ pub(super) struct PortBuilder<'a> {
     pub frontend: &'a FrontendTls,
     /// `None` for a rejected Gateway, whose listeners are only checked.
     pub allocator: Option<&'a mut PortAllocator>,
+    pub budget: PortBudget,
     /// By public port. One without listeners is in the Service, but is not served.
     pub ports: BTreeMap<u16, Port>,
 }
@@ -86,7 +87,7 @@ impl PortBuilder<'_> {
         }
         let invalid = Reason::InvalidCertificateRef;
         for reference in &listener.spec.tls.certificate_refs {
-            match references::certificate(self.cluster, owner, reference, invalid) {
+            match references::certificate(self.cluster, self.settings, owner, reference, invalid) {
                 Ok(certificate) => certificates.push(certificate),
                 Err(cause) => {
                     listener.unresolved.get_or_insert(cause);
@@ -173,6 +174,7 @@ impl PortBuilder<'_> {
             );
             return Err(Reason::PortUnavailable.because(message));
         }
+        self.budget.take(&self.gateway.namespace, port)?;
         let bound_port =
             allocator.assign(&names::service(&self.settings.class, self.gateway), port);
         if bound_port.is_none() {

@@ -2,9 +2,11 @@
 
 mod addresses;
 mod build;
+mod infrastructure;
 mod listeners;
 mod ports;
 mod service;
+mod shares;
 mod state;
 
 pub(super) use build::class_rejection;

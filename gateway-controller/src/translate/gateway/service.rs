@@ -42,15 +42,24 @@ pub(super) struct DesiredService<'a> {
 }
 
 impl DesiredService<'_> {
+    /// Returns the template with the controller's own fields.
+    pub(super) fn build(&self) -> Service {
+        let mut service = self.settings.service_template.clone();
+        self.set_metadata(&mut service);
+        self.set_spec(&mut service);
+        service
+    }
+
     /// Returns the Service to apply, unless the stored one is up to date.
-    pub(super) fn update(&self, stored: Option<&StoredService>) -> Option<Service> {
+    pub(super) fn update(
+        &self,
+        mut service: Service,
+        stored: Option<&StoredService>,
+    ) -> Option<Service> {
         // A Service needs a port. A stored one stays, so that a mistake does not cost its address.
         if self.ports.is_empty() {
             return None;
         }
-        let mut service = self.settings.service_template.clone();
-        self.set_metadata(&mut service);
-        self.set_spec(&mut service);
         // The API server and other controllers add fields, so whole Services cannot be compared.
         let digest = names::digest(&json!(service).to_string());
         let is_current = stored.is_some_and(|stored| {

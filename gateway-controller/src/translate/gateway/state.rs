@@ -1,6 +1,6 @@
 //! The result of translating Gateways.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::core::v1::Service;
 use tidegate_model::gateway::Gateway;
@@ -25,16 +25,16 @@ pub struct Gateways {
 }
 
 impl Gateways {
-    /// Returns true only if every route has the same translation with both.
-    pub fn attaches_like(&self, other: &Self) -> bool {
-        self.parents.keys().eq(other.parents.keys())
-            && self
-                .parents
-                .values()
-                .zip(other.parents.values())
-                .all(|(one, other)| {
-                    one.gateway == other.gateway && one.attachable().eq(other.attachable())
-                })
+    /// Returns the Gateways and ListenerSets whose routes may have another translation with `other`.
+    pub fn changed_parents(&self, other: &Self) -> BTreeSet<Key> {
+        let keys = self.parents.keys().chain(other.parents.keys());
+        let changed = keys.filter(|&key| {
+            let both = self.parents.get(key).zip(other.parents.get(key));
+            both.is_none_or(|(one, other)| {
+                one.gateway != other.gateway || one.attachable().ne(other.attachable())
+            })
+        });
+        changed.cloned().collect()
     }
 }
 
@@ -44,6 +44,7 @@ pub(in crate::translate) struct GatewayState {
     pub addresses: Vec<Address>,
     pub address_error: Option<Cause>,
     pub backend_certificate_error: Option<Cause>,
+    pub ignored_fields: Vec<String>,
     pub listener_sets: Vec<Key>,
 }
 

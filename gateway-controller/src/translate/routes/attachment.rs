@@ -6,7 +6,7 @@ use tidegate_model::gateway::{LISTENERS_MAX, Parent, host_intersection};
 
 use super::summary::Attachment;
 use crate::{
-    objects::{Key, ObjectKind, route::RouteSpec},
+    objects::{Key, route::RouteSpec},
     translate::{
         cause::{Cause, Reason},
         context::Context,
@@ -23,9 +23,7 @@ pub(super) fn attach(
 ) -> (Vec<Attachment>, Vec<Parent>) {
     let (mut attachments, mut parents) = (Vec::new(), Vec::<Parent>::new());
     for (index, reference) in spec.parent_refs.iter().enumerate() {
-        let parent = reference
-            .key(ObjectKind::Gateway, key)
-            .or_else(|| reference.key(ObjectKind::ListenerSet, key));
+        let parent = reference.parent(key);
         let Some((parent, state)) = parent.and_then(|it| ctx.gateways.parents.get_key_value(&it))
         else {
             continue;

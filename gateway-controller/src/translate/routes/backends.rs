@@ -80,7 +80,8 @@ impl<'a> Resolver<'a> {
     fn tls(&mut self, service: &Key, port_name: Option<&str>) -> Result<Option<BackendTls>, Cause> {
         let cluster = self.cluster;
         let selected = tls_policy::select(cluster, service, port_name)
-            .or_else(|| tls_policy::select(cluster, service, None));
+            .or_else(|| tls_policy::select(cluster, service, None))
+            .or_else(|| tls_policy::select_unreadable(cluster, service));
         let Some((key, policy)) = selected else {
             return Ok(None);
         };
@@ -102,6 +103,9 @@ fn find_port<'a>(cluster: &'a Cluster, key: &Key, number: u16) -> Result<&'a Ser
     let Some(service) = cluster.services.get(key) else {
         return Err(Reason::BackendNotFound.because(format!("{key} does not exist")));
     };
+    if let Some(error) = cluster.errors(key).first() {
+        return Err(Reason::BackendNotFound.because(format!("{key}: {error}")));
+    }
     // It would let a route reach any host that edges can reach, without a grant.
     if service.spec.r#type == "ExternalName" {
         return Err(

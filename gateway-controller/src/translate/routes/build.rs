@@ -28,17 +28,17 @@ pub fn route(ctx: &Context<'_>, key: &Key) -> (RouteSummary, Option<Route>) {
     let mut resolver = Resolver::new(ctx.cluster, key);
     let (mut rules, errors) = rules::translate(&mut resolver, &object.spec.rules);
     if key.kind == ObjectKind::GrpcRoute {
-        grpc::adapt(&mut rules);
+        rules.iter_mut().for_each(grpc::require_content_type);
     }
     summary.references = resolver.references.into_iter().collect();
-    summary.unresolved = resolver.unresolved;
+    summary.unresolved = resolver.unresolved.map(Box::new);
     if rules.iter().all(|rule| rule.invalid.is_some()) {
-        summary.rejected = errors.into_iter().next();
+        summary.rejected = errors.into_iter().next().map(Box::new);
     } else if !errors.is_empty() {
         let list = Vec::from_iter(errors.iter().map(|it| it.message.as_str())).join("; ");
         // The standard prescribes the first two words.
         let message = format!("Dropped Rule or match: {list}");
-        summary.partially_invalid = Some(Reason::UnsupportedValue.because(message));
+        summary.partially_invalid = Some(Box::new(Reason::UnsupportedValue.because(message)));
     }
     // Invalid rules are deployed too, or their requests would reach a less protected route.
     let manifest = (!parents.is_empty() && !rules.is_empty()).then(|| Route {

@@ -1,25 +1,46 @@
 //! What the controller remembers of a translated route.
 
-use crate::{objects::Key, translate::cause::Cause};
+use crate::{
+    objects::{Key, ObjectKind},
+    translate::cause::{Cause, Reason, share_exceeded},
+};
 
 /// The parents, errors and references of a route, from which statuses are computed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RouteSummary {
     /// The name of the route's manifest, also if it has none.
     pub name: String,
+    /// Whether the route counts in the share of its namespace.
+    pub(crate) is_counted: bool,
     pub(in crate::translate) generation: i64,
     pub(in crate::translate) attachments: Vec<Attachment>,
     /// The Services and ConfigMaps that the translation looked up, sorted.
     pub(in crate::translate) references: Box<[Key]>,
-    pub(in crate::translate) rejected: Option<Cause>,
-    pub(in crate::translate) unresolved: Option<Cause>,
-    pub(in crate::translate) partially_invalid: Option<Cause>,
+    pub(in crate::translate) rejected: Option<Box<Cause>>,
+    pub(in crate::translate) unresolved: Option<Box<Cause>>,
+    pub(in crate::translate) partially_invalid: Option<Box<Cause>>,
 }
 
 impl RouteSummary {
-    /// Returns whether the route's translation reads this Service or ConfigMap, existing or not.
+    /// Returns whether the route's backends may depend on this object, existing or not.
     pub fn depends_on(&self, key: &Key) -> bool {
-        self.references.binary_search(key).is_ok()
+        let uses_namespace = || {
+            self.references
+                .iter()
+                .any(|it| it.namespace == key.namespace)
+        };
+        match key.kind {
+            ObjectKind::BackendTlsPolicy => uses_namespace(),
+            // A forbidden target is not among the references.
+            ObjectKind::ReferenceGrant => self.unresolved.is_some() || uses_namespace(),
+            _ => self.references.binary_search(key).is_ok(),
+        }
+    }
+
+    /// Rejects a route for which its namespace has no room.
+    pub(crate) fn exceed_share(&mut self, namespace: &str, limit: usize) {
+        let cause = share_exceeded(Reason::NamespaceLimitExceeded, namespace, limit, "routes");
+        self.rejected = Some(Box::new(cause));
     }
 
     /// Returns the parent and the name of each listener that accepts the route, maybe repeatedly.

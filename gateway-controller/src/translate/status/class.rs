@@ -72,7 +72,10 @@ pub(super) fn patches(ctx: &Context<'_>, problem: Option<&Problem>, now: &str) -
         let mut supported_features = Vec::new();
         if key.name == *served {
             conditions = conditions
-                .true_unless(Type::Accepted, class_rejection(class).as_ref())
+                .true_unless(
+                    Type::Accepted,
+                    class_rejection(ctx.cluster, key, class).as_ref(),
+                )
                 .true_unless(Type::Synced, problem.map(Cause::of_problem).as_ref());
             supported_features.extend(FEATURES.iter().map(|&name| Feature { name: name.into() }));
         } else {

@@ -92,7 +92,7 @@ fn gateway(
                 .or(unresolved.as_ref()),
         )
         .only_if(Type::InsecureFrontendValidationMode, insecure.as_ref())
-        .only_if(Type::IgnoredFields, ignored(&object.spec).as_ref());
+        .only_if(Type::IgnoredFields, ignored(&object.spec, state).as_ref());
     let sets = state
         .listener_sets
         .iter()
@@ -181,19 +181,9 @@ fn summarise(
         .then(|| reason.because(format!("see the status of these listeners: {names}")))
 }
 
-fn ignored(spec: &GatewaySpec) -> Option<Cause> {
-    ignored_fields(&[
-        (
-            "infrastructure.labels",
-            !spec.infrastructure.labels.is_empty(),
-        ),
-        (
-            "infrastructure.annotations",
-            !spec.infrastructure.annotations.is_empty(),
-        ),
-        (
-            "defaultScope",
-            spec.default_scope.as_deref().is_some_and(|it| it != "None"),
-        ),
-    ])
+fn ignored(spec: &GatewaySpec, state: &GatewayState) -> Option<Cause> {
+    let is_default = spec.default_scope.as_deref().is_some_and(|it| it != "None");
+    let mut fields = vec![("defaultScope", is_default)];
+    fields.extend(state.ignored_fields.iter().map(|it| (it.as_str(), true)));
+    ignored_fields(&fields)
 }

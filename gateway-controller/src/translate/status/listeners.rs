@@ -18,12 +18,12 @@ use crate::{
 type RouteCounts<'a> = BTreeMap<(&'a Key, &'a str), usize>;
 
 pub(super) fn count_routes(routes: &BTreeMap<Key, RouteSummary>) -> RouteCounts<'_> {
-    let mut counts = RouteCounts::new();
+    let (mut counts, mut listeners) = (RouteCounts::new(), Vec::new());
     for summary in routes.values() {
-        let mut listeners = Vec::from_iter(summary.listeners());
+        listeners.extend(summary.listeners());
         listeners.sort_unstable();
         listeners.dedup();
-        for listener in listeners {
+        for listener in listeners.drain(..) {
             *counts.entry(listener).or_default() += 1;
         }
     }

@@ -83,7 +83,7 @@ fn conditions<'a>(
         .listeners
         .as_ref()
         .err()
-        .or(summary.rejected.as_ref());
+        .or(summary.rejected.as_deref());
     let rejection = problems
         .iter()
         .find(|it| {
@@ -109,14 +109,14 @@ fn conditions<'a>(
         .true_unless(Type::Accepted, rejected)
         .true_unless(
             Type::ResolvedRefs,
-            summary.unresolved.as_ref().or(api_error.as_ref()),
+            summary.unresolved.as_deref().or(api_error.as_ref()),
         )
         .true_unless(Type::RouteProgrammed, invalid.or(unprogrammed.as_ref()))
         .only_if(
             Type::PartiallyInvalid,
             summary
                 .partially_invalid
-                .as_ref()
+                .as_deref()
                 .filter(|_| rejected.is_none()),
         )
 }

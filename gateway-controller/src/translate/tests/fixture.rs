@@ -62,6 +62,9 @@ impl Fixture {
                 ports: 10000..=10009,
                 selector: BTreeMap::from([("app".into(), "edge".into())]),
                 service_template: Service::default(),
+                infrastructure_prefixes: Vec::new(),
+                namespace_share_percent: 100,
+                secret_namespaces: Vec::new(),
             },
             reserved: BTreeSet::new(),
             problems: BTreeMap::new(),
@@ -88,7 +91,7 @@ impl Fixture {
             .entry(key(id))
             .or_insert(json!({"metadata": metadata}));
         change(object);
-        self.cluster.put(key(id), object.clone()).unwrap();
+        self.cluster.put(key(id), object.clone());
     }
 
     pub(super) fn spec(&mut self, id: &str, fields: &str) {
@@ -149,12 +152,12 @@ impl Fixture {
         // This is also a restart, at which the objects arrive in another order.
         self.cluster = Cluster::default();
         for (key, object) in self.objects.iter().rev() {
-            self.cluster.put(key.clone(), object.clone()).unwrap();
+            self.cluster.put(key.clone(), object.clone());
         }
         assert_eq!(self.translate("2040-01-01T00:00:00Z").first(), None);
         assert_eq!(self.gateways.services.first(), None);
         assert_eq!(self.gateways.manifests, first.manifests);
-        assert!(self.gateways.attaches_like(&first));
+        assert!(self.gateways.changed_parents(&first).is_empty());
         assert_eq!(self.routes, routes);
     }
 

@@ -32,7 +32,7 @@ fn conditions_follow_the_fields_of_a_gateway() {
             "Accepted=False/InvalidParameters",
         ),
         (
-            "infrastructure: {labels: {a: b}}",
+            "infrastructure: {labels: {a.test/a: b}}",
             "Programmed=True tidegate.io/IgnoredFields=True",
         ),
         (
@@ -62,6 +62,7 @@ fn an_invalid_listener_leaves_the_others_working() {
     f.gateway(tcp, "");
     f.reconcile();
     f.check(GATEWAY, "", "Accepted=False/ListenersNotValid");
+    assert_eq!(f.status(GATEWAY).get("addresses"), Some(&json!(null)));
     assert_eq!(
         f.status(GATEWAY)["listeners"][0]["supportedKinds"],
         json!([])
@@ -214,4 +215,26 @@ fn long_names_stay_valid_and_distinct() {
     }
     f.reconcile();
     assert_eq!(f.gateways.manifests.len(), 3);
+}
+
+#[test]
+fn a_service_gets_the_permitted_labels_and_annotations() {
+    let mut f = Fixture::new();
+    f.settings.infrastructure_prefixes = vec!["lb.test".into()];
+    let template = &mut f.settings.service_template.metadata;
+    template.annotations = Some([("lb.test/scheme".into(), "internal".into())].into());
+    f.gateway(
+        HTTP,
+        "infrastructure: {labels: {team: shop},
+        annotations: {lb.test/size: large, lb.test/scheme: public, dns.test/host: a.test}}",
+    );
+    f.reconcile();
+    let (_, service) = f.cluster.services_in("system").next().unwrap();
+    let annotations = &service.metadata.annotations;
+    assert_eq!(service.metadata.labels["team"], "shop");
+    assert_eq!(annotations["lb.test/size"], "large");
+    assert_eq!(annotations["lb.test/scheme"], "internal");
+    assert!(!annotations.contains_key("dns.test/host"));
+    let status = f.status(GATEWAY).to_string();
+    assert!(status.contains("[dns.test/host]") && status.contains("[lb.test/scheme]"));
 }

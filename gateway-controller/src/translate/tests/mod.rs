@@ -5,4 +5,6 @@ mod invalid_rules;
 mod listener_sets;
 mod policies;
 mod routes;
+mod shares;
 mod statuses;
+mod unreadable;

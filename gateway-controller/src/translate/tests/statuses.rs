@@ -116,10 +116,6 @@ fn the_store_reports_only_changes_that_matter() {
             Change::None,
         ),
     ] {
-        assert_eq!(
-            f.cluster.put(key(id), yaml(object)).unwrap(),
-            expected,
-            "{object}"
-        );
+        assert_eq!(f.cluster.put(key(id), yaml(object)), expected, "{object}");
     }
 }

@@ -52,6 +52,15 @@ spec:
             - --edge-selector={{ join "," $selector }}
             - --gateway-class={{ $class }}
             - --ports={{ $ports.first }}-{{ $ports.last }}
+            {{- with $gateway.namespaceSharePercent }}
+            - --namespace-share-percent={{ int . }}
+            {{- end }}
+            {{- with $gateway.secretNamespaces }}
+            - --secret-namespaces={{ join "," . }}
+            {{- end }}
+            {{- with $gateway.infrastructurePrefixes }}
+            - --infrastructure-prefixes={{ join "," . }}
+            {{- end }}
             {{- /* Kubernetes would expand $(NAME) in an annotation. */}}
             - {{ include "tidegate.gateway.service" . | fromYaml | toJson | replace "$" "$$" | print "--service-template=" | quote }}
             - "--health-listen={{ include "tidegate.listenHost" . }}:8090"

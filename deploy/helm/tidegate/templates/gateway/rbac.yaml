@@ -15,7 +15,7 @@ metadata:
 rules:
   # It reads only TLS Secrets, but Kubernetes cannot limit a rule to a type.
   - apiGroups: [""]
-    resources: [namespaces, services, secrets, configmaps]
+    resources: [namespaces, services, configmaps{{ if not .Values.gatewayApi.secretNamespaces }}, secrets{{ end }}]
     verbs: [get, list, watch]
   - apiGroups: [gateway.networking.k8s.io]
     resources: [gatewayclasses, gateways, listenersets, httproutes, grpcroutes, backendtlspolicies, referencegrants]
@@ -41,7 +41,22 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, create, update]
-{{- range $kind, $metadata := dict "ClusterRole" $global "Role" $local }}
+{{- $roles := list $global $local }}
+{{- range .Values.gatewayApi.secretNamespaces }}
+{{- $metadata := dict "name" (print $global.name ":secrets") "namespace" . "labels" $local.labels }}
+{{- $roles = append $roles $metadata }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- toYaml $metadata | nindent 2 }}
+rules:
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [get, list, watch]
+{{- end }}
+{{- range $metadata := $roles }}
+{{- $kind := hasKey $metadata "namespace" | ternary "Role" "ClusterRole" }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: {{ $kind }}Binding

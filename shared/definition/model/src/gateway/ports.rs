@@ -18,6 +18,10 @@ use crate::{
     },
 };
 
+/// The most Gateways of a sharding tag.
+pub const GATEWAYS_PER_TAG: usize = 1_000;
+/// The most Routes of a sharding tag.
+pub const ROUTES_PER_TAG: usize = 20_000;
 /// The most ports of a Gateway.
 pub const PORTS_MAX: usize = 64;
 const CERTIFICATES_MAX: usize = 64;

@@ -1,0 +1,40 @@
+//! The labels and annotations that a Gateway gives its Service.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+
+use crate::{objects::gateway::Infrastructure, translate::settings::Settings};
+
+/// Adds the permitted entries that `metadata` lacks. Returns the fields that have no effect.
+pub(super) fn propagate(
+    settings: &Settings,
+    infrastructure: &Infrastructure,
+    metadata: &mut ObjectMeta,
+) -> Vec<String> {
+    let mut ignored = Vec::new();
+    for (field, wanted, entries) in [
+        ("labels", &infrastructure.labels, &mut metadata.labels),
+        (
+            "annotations",
+            &infrastructure.annotations,
+            &mut metadata.annotations,
+        ),
+    ] {
+        let entries = entries.get_or_insert_default();
+        for (key, value) in wanted {
+            if is_permitted(settings, key) {
+                entries.entry(key.clone()).or_insert_with(|| value.clone());
+            }
+            if entries.get(key) != Some(value) {
+                ignored.push(format!("infrastructure.{field}[{key}]"));
+            }
+        }
+    }
+    ignored
+}
+
+/// A key with a prefix instructs another controller, which would act in the namespace of the edges.
+fn is_permitted(settings: &Settings, key: &str) -> bool {
+    let mut permitted = settings.infrastructure_prefixes.iter();
+    key.split_once('/')
+        .is_none_or(|(prefix, _)| permitted.any(|it| it.eq_ignore_ascii_case(prefix)))
+}
