@@ -2,6 +2,7 @@
 
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
+use tidegate_control_admin_identity::members::gateway_controller::{USER_PREFIX, role_of};
 use tidegate_control_auth::random_hex;
 use tidegate_proto::admin::v1::{
     ApplyRequest, GetUserRequest, TextDocument, api_service_client::ApiServiceClient,
@@ -25,7 +26,7 @@ pub(super) async fn ensure(issuer: &Issuer<'_>, feature_level: u32) -> anyhow::R
         );
         return Ok(());
     }
-    let user = format!("gateway-controller-{tag}");
+    let user = format!("{USER_PREFIX}{tag}");
     check_no_login(issuer.admin, &user).await?;
     let documents = manifests(tag, &user).map(|manifest| TextDocument {
         name: user.clone(),
@@ -66,7 +67,7 @@ async fn check_no_login(admin: &Admin, name: &str) -> anyhow::Result<()> {
 }
 
 fn manifests(tag: &str, user: &str) -> [Value; 3] {
-    let role = user.to_uppercase().replace('-', "_");
+    let role = role_of(user);
     let rights = json!({"scope": "ENVIRONMENT", "permissions": {"GATEWAY": "CRUD"}, "tags": [tag]});
     let members = json!({"target": "environment", "members": [{"user": user, "roles": [role]}]});
     [

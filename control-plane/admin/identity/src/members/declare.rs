@@ -11,7 +11,7 @@ use tidegate_model::{
 };
 use tidegate_state::{EnvironmentId, StateReader, Table, UserId};
 
-use super::{changes, names, service::require_listable};
+use super::{changes, gateway_controller, names, service::require_listable};
 
 /// What a manifest changes.
 #[derive(Debug, Default)]
@@ -63,7 +63,10 @@ pub fn declare(
         .map(|one| (one.member.clone(), one))
         .collect();
     let mut wanted = all_listed(state, principal, &target, spec, &before)?;
-    let mut declared = Declared::default();
+    let mut declared = Declared {
+        notices: gateway_controller::keep(&before, &mut wanted, prunes),
+        ..Declared::default()
+    };
     let previous = before.values().find(|one| one.is_primary_owner());
     // A primary owner stays until another is listed.
     if let Some(previous) = previous.filter(|_| !wanted.values().any(Membership::is_primary_owner))

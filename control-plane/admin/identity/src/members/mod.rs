@@ -3,6 +3,7 @@
 mod changes;
 mod declare;
 mod former_ids;
+pub mod gateway_controller;
 mod names;
 mod rights;
 mod service;
