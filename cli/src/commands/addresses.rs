@@ -19,6 +19,19 @@ pub(super) struct Addresses {
     portal: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     portal_port: Option<u32>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    routes: Vec<Route>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    omitted_routes: Option<u32>,
+}
+
+#[derive(Serialize)]
+struct Route {
+    /// Empty if the caller may not read it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    name: String,
+    tag: String,
+    urls: Vec<String>,
 }
 
 /// Returns `None` if the node runs a release that reports none.
@@ -34,7 +47,14 @@ pub(super) async fn of_api(global: &Global, api: &str) -> Result<Option<Addresse
         }
         response => response?.into_inner(),
     };
+    let routes = found.routes.into_iter().map(|it| Route {
+        name: it.name,
+        tag: it.tag,
+        urls: it.urls,
+    });
     Ok(Some(Addresses {
+        routes: routes.collect(),
+        omitted_routes: (found.omitted_routes > 0).then_some(found.omitted_routes),
         portal_port: (found.portal_url.is_empty() && found.portal_port != 0)
             .then_some(found.portal_port),
         gateways: found.gateway_urls,

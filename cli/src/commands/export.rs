@@ -103,14 +103,27 @@ async fn get_plain(global: &Global, kind: &Kind, name: String) -> Result<PlainRe
         .map_err(|error| Failure::failed(format!("cannot export the {}: {error}", kind.name)))
 }
 
-/// Returns the files of the environment, and a line for each part that the caller may not read.
-async fn read_all(global: &Global) -> Result<(Files, Vec<String>), Failure> {
+/// What the caller may read of an environment.
+struct Contents {
+    files: Files,
+    /// A warning for each part that the caller may not read.
+    left_out: Vec<String>,
+    /// Whether the caller may not read gateways and routes. That is no warning, because few roles may, and there may be none.
+    lacks_routing: bool,
+}
+
+async fn read_all(global: &Global) -> Result<Contents, Failure> {
+    let mut lacks_routing = false;
     let (mut files, mut left_out) = (Files::new(), Vec::new());
     for kind in KINDS {
         let Some(subfolder) = kind.folder else {
             continue;
         };
         let exported = match manifests(global, kind).await {
+            Err(failure) if failure.is_denied() && routes::is_routing(kind) => {
+                lacks_routing = true;
+                continue;
+            }
             // A team member may read APIs without reading what the whole environment shares.
             Err(failure) if failure.is_denied() && kind.name != apis::KIND.name => {
                 left_out.push(format!("{subfolder} left out: {failure}"));
@@ -139,12 +152,20 @@ async fn read_all(global: &Global) -> Result<(Files, Vec<String>), Failure> {
                 .for_each(|(name, text)| add(&mut files, subfolder, &name, text)),
         }
     }
-    Ok((files, left_out))
+    Ok(Contents {
+        files,
+        left_out,
+        lacks_routing,
+    })
 }
 
 async fn write_all(global: &Global, folder: &Path, is_v2: bool) -> Result<(), Failure> {
     ensure_empty(folder)?;
-    let (mut files, mut left_out) = read_all(global).await?;
+    let Contents {
+        mut files,
+        mut left_out,
+        lacks_routing,
+    } = read_all(global).await?;
     let mut conversion = Conversion::default();
     if is_v2 {
         for (path, text) in &mut files {
@@ -154,7 +175,11 @@ async fn write_all(global: &Global, folder: &Path, is_v2: bool) -> Result<(), Fa
     left_out.append(&mut conversion.left_out);
     left_out.extend(limits(&files));
     warn(&left_out);
-    output::note(&format!("not in an export: {NEVER_EXPORTED}"));
+    let routing = match lacks_routing {
+        true => "; without the permission GATEWAY, gateways and routes",
+        false => "",
+    };
+    output::note(&format!("not in an export: {NEVER_EXPORTED}{routing}"));
     left_out.push(NEVER_EXPORTED.to_owned());
     for (relative_path, text) in &files {
         let path = folder.join(relative_path);

@@ -18,9 +18,11 @@ use crate::{
 };
 
 /// A preview must not hold up its action during an incident.
-const TIMEOUT: Duration = Duration::from_secs(3);
+pub(super) const TIMEOUT: Duration = Duration::from_secs(3);
 pub(super) const WITHDRAWAL_TIMEOUT: Duration = Duration::from_millis(500);
 
+pub(super) const UNCHECKED: &str =
+    "warning: the impact of this change could not be checked in advance";
 pub(super) const UNKNOWN: &str = "the impact is unknown, because the node is too old to report it";
 
 #[derive(Debug, Clone, Copy)]
@@ -58,22 +60,7 @@ impl<'a> Change<'a> {
 
     /// Prints the findings as the result of the command. Fails if they are not available.
     pub(super) async fn dry_run(self, global: &Global) -> Result<(), Failure> {
-        let preview = self.preview(global).await?;
-        if preview.impact.is_none() {
-            return Err(Failure::failed(UNKNOWN));
-        }
-        show(global, &preview.impact);
-        for notice in &preview.notices {
-            output::note(&notices::text("warning: ", notice));
-        }
-        let sentence = match &preview.impact {
-            Some(impact) if !impact.findings.is_empty() => "nothing was changed (dry run)",
-            _ => "no findings; nothing was changed (dry run)",
-        };
-        let notices = Vec::from_iter(preview.notices.iter().map(notices::value));
-        let value = json!({"name": self.name, "dryRun": true, "notices": notices});
-        let value = findings::add(value, preview.impact.as_ref());
-        output::outcome(global.output, sentence, &value)
+        print_dry_run(global, self.name, &self.preview(global).await?)
     }
 
     /// Prints the findings before the action. A failure is left to the action, whose response has them too.
@@ -145,6 +132,29 @@ impl<'a> Change<'a> {
     }
 }
 
+/// Prints a preview as the result of a command. Fails if it has no impact.
+pub(super) fn print_dry_run(
+    global: &Global,
+    name: &str,
+    preview: &PreviewDeploymentResponse,
+) -> Result<(), Failure> {
+    if preview.impact.is_none() {
+        return Err(Failure::failed(UNKNOWN));
+    }
+    show(global, &preview.impact);
+    for notice in &preview.notices {
+        output::note(&notices::text("warning: ", notice));
+    }
+    let sentence = match &preview.impact {
+        Some(impact) if !impact.findings.is_empty() => "nothing was changed (dry run)",
+        _ => "no findings; nothing was changed (dry run)",
+    };
+    let notices = Vec::from_iter(preview.notices.iter().map(notices::value));
+    let value = json!({"name": name, "dryRun": true, "notices": notices});
+    let value = findings::add(value, preview.impact.as_ref());
+    output::outcome(global.output, sentence, &value)
+}
+
 /// Prints the findings of a dry run before its write. A failure is left to the write, whose response has them too.
 pub(super) async fn announce_dry_run<E>(
     global: &Global,
@@ -189,7 +199,7 @@ impl Shown {
 
     fn unchecked() -> Self {
         if output::is_interactive() {
-            output::note("warning: the impact of this change could not be checked in advance");
+            output::note(UNCHECKED);
         }
         Self::default()
     }

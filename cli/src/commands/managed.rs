@@ -1,4 +1,4 @@
-//! Warns before a command changes an object that Terraform or the Kubernetes operator manages.
+//! Warns before a command changes an object that Terraform, the Kubernetes operator or a Gateway API controller manages.
 
 use std::time::Duration;
 
@@ -7,6 +7,7 @@ use tidegate_proto::admin::v1::{
     GetManagerRequest, automation_service_client::AutomationServiceClient,
 };
 
+use super::{kinds, routes};
 use crate::{
     args::{
         ApplicationCommand, Command, Global, GroupCommand, McpCommand, MemberCommand, PlanCommand,
@@ -30,6 +31,10 @@ pub(super) async fn warn(global: &Global, command: &Command) {
         object: object.clone(),
     };
     let manager = async {
+        if let Some(kind) = kinds::find(kind).filter(|it| routes::is_routing(it)) {
+            let resource = kind.client.get(global, object.clone()).await.ok()?;
+            return routes::controller(&resource).map(str::to_owned);
+        }
         let mut client = AutomationServiceClient::new(connect(global).await.ok()?);
         Some(
             client

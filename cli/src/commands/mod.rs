@@ -58,6 +58,7 @@ mod reviews;
 mod roles;
 mod rollouts;
 mod routes;
+mod routing_delete;
 mod routing_status;
 mod routing_wait;
 mod schema;

@@ -161,14 +161,7 @@ impl PlainClient {
 
     /// Asks for confirmation, deletes a resource and prints the outcome.
     pub(super) async fn remove(&self, global: &Global, name: String) -> Result<(), Failure> {
-        output::confirm(global, &format!("delete {} {name:?}", self.kind.name()))?;
-        let request = DeleteResourceRequest {
-            environment: global.environment.clone(),
-            kind: self.kind.name().to_owned(),
-            resource: name.clone(),
-            idempotency_key: idempotency_key(),
-        };
-        client(global).await?.delete_resource(request).await?;
+        confirm_and_delete(global, self.kind.name(), &name).await?;
         output::done(global.output, self.kind.name(), &name, "deleted")
     }
 
@@ -210,6 +203,22 @@ impl PlainClient {
         let value = output::merge(value, (self.summarise)(resource, document));
         output::merge(value, json!({"etag": stored.etag(), "document": document}))
     }
+}
+
+pub(super) async fn confirm_and_delete(
+    global: &Global,
+    kind: &str,
+    name: &str,
+) -> Result<(), Failure> {
+    output::confirm(global, &format!("delete {kind} {name:?}"))?;
+    let request = DeleteResourceRequest {
+        environment: global.environment.clone(),
+        kind: kind.to_owned(),
+        resource: name.to_owned(),
+        idempotency_key: idempotency_key(),
+    };
+    client(global).await?.delete_resource(request).await?;
+    Ok(())
 }
 
 async fn client(global: &Global) -> Result<ResourceServiceClient<Cluster>, Failure> {

@@ -5,6 +5,7 @@ use serde_json::Value;
 use super::{
     impact::{Action, Change},
     kinds::Kind,
+    routes, routing_delete,
 };
 use crate::{
     args::{DeleteArgs, Global},
@@ -26,12 +27,15 @@ pub(super) async fn describe(global: &Global, kind: &Kind, name: String) -> Resu
 
 /// A dry run never reaches the kind's client, so that no kind can overlook the flag.
 pub(super) async fn delete(global: &Global, args: DeleteArgs) -> Result<(), Failure> {
+    if routes::is_routing(args.kind) {
+        return Box::pin(routing_delete::run(global, args)).await;
+    }
     if !args.dry_run {
         return args.kind.client.delete(global, args).await;
     }
     if !args.kind.is_deployable {
         return Err(Failure::usage(
-            "--dry-run applies only to the kinds that `deploy` accepts",
+            "--dry-run applies only to gateways, routes and the kinds that `deploy` accepts",
         ));
     }
     let change = Change::new(Action::Delete, args.kind.asset, &args.name);

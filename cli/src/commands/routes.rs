@@ -66,7 +66,7 @@ const ROUTE_COLUMNS: &[Column] = &[
     column("PROBLEM", "problem"),
 ];
 
-fn is_routing(kind: &Kind) -> bool {
+pub(super) fn is_routing(kind: &Kind) -> bool {
     [GATEWAY.name(), ROUTE.name()].contains(&kind.name)
 }
 
@@ -75,14 +75,16 @@ pub(super) fn is_unknown_kind(kind: &Kind, failure: &Failure) -> bool {
     is_routing(kind) && failure.code() == Some(ErrorCode::Invalid)
 }
 
+/// Returns the manager of a rendered resource that comes from Kubernetes.
+pub(super) fn controller(resource: &Value) -> Option<&str> {
+    managed_by(resource.get("document")?).filter(|it| it.starts_with(CONTROLLER_MANAGER_PREFIX))
+}
+
 /// Drops the listed resources that come from Kubernetes. Applying a copy of them would bring back old routes.
 pub(super) fn exportable(kind: &Kind, mut rows: Vec<Value>) -> Vec<Value> {
     let count = rows.len();
     if is_routing(kind) {
-        rows.retain(|row| {
-            let manager = row.get("document").and_then(managed_by);
-            !manager.is_some_and(|it| it.starts_with(CONTROLLER_MANAGER_PREFIX))
-        });
+        rows.retain(|row| controller(row).is_none());
     }
     if rows.len() < count {
         output::note(&format!(

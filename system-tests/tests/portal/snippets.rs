@@ -67,3 +67,40 @@ fn every_entrypoint_has_a_line_that_works() -> anyhow::Result<()> {
     assert_eq!(echoed["method"], "GET", "{line}: {output}");
     Ok(())
 }
+
+#[test]
+fn an_api_with_only_routes_shows_their_urls() -> anyhow::Result<()> {
+    let system = crate::users::caller::start()?;
+    let manifests = "apiVersion: tidegate/v2
+kind: Gateway
+metadata: {name: eu.main}
+spec: {tag: eu, ports: [{port: 80, boundPort: 8000, listeners: [{name: web, host: shop.test}]}]}
+---
+apiVersion: tidegate/v2
+kind: Route
+metadata: {name: eu.shop}
+spec:
+  tag: eu
+  namespace: shop
+  parents: [{gateway: eu.main, listener: web}]
+  rules:
+    - {matches: [{path: {prefix: /internal}}]}
+    - {matches: [{path: {prefix: /orders}, method: POST}], api: orders}
+---
+apiVersion: tidegate/v2
+kind: Api
+metadata: {name: orders}
+spec:
+  tags: [eu]
+  listeners: [{type: route, allow: [{cluster: eu, namespaces: [shop]}]}]
+  plans: [{name: Free, security: key-less}]
+";
+    Caller::admin(&system)?.apply(&[manifests, PUBLIC].concat(), "--deploy")?;
+    let shown = Visitor::anonymous(&system)?.api("orders")?;
+    assert_eq!(shown.urls, ["http://shop.test/orders"]);
+    assert_eq!(
+        shown.plans[0].snippets[0].text,
+        "curl -X 'POST' 'http://shop.test/orders'"
+    );
+    Ok(())
+}

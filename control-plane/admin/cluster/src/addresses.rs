@@ -4,9 +4,10 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use tidegate_control_access::Target;
 use tidegate_control_admin_core::{Call, Store, environment, lookup, portal_settings};
+use tidegate_control_admin_gateways::ApiRoutes;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_model::{
-    TagSelector,
+    Api, TagSelector,
     access::{Action, Permission},
     portal::Gateway,
 };
@@ -36,6 +37,7 @@ impl address_service_server::AddressService for AddressService {
         let (call, request) = Call::accept(request)?;
         let environment = environment(&request.environment)?;
         let id = environment.clone();
+        let portal_port = self.portal_port.map_or(0, u32::from);
         let read = self
             .store
             .read_as(&call, move |state, principal, _revision| {
@@ -44,9 +46,23 @@ impl address_service_server::AddressService for AddressService {
                 let sees_listeners =
                     principal.may(&target, Permission::GatewayDefinition, Action::Read)?;
                 let portal = portal_settings::read(state, &id)?;
-                Ok((portal, BTreeSet::from_iter(api.tags), sees_listeners))
+                let routes = ApiRoutes::read(state, &id, &api.id)?;
+                let addresses = Addresses {
+                    routes: routes.render(principal, &id)?,
+                    omitted_routes: routes.omitted,
+                    portal_url: portal.url.as_ref().map(without_slash).unwrap_or_default(),
+                    portal_port,
+                    ..Addresses::default()
+                };
+                let has_only_routes = Api::from_canonical(&lookup::document(&api)?)
+                    .is_ok_and(|draft| draft.has_only_routes());
+                let tags = (!has_only_routes).then(|| BTreeSet::from_iter(api.tags));
+                Ok((addresses, portal, tags, sees_listeners))
             });
-        let (portal, tags, sees_listeners) = read.await?;
+        let (addresses, portal, tags, sees_listeners) = read.await?;
+        let Some(tags) = tags else {
+            return Ok(Response::new(addresses));
+        };
         let gateway_urls = match portal.gateways.is_empty() {
             true => base_urls(&self.gateways, &tags),
             false => base_urls(&portal.gateways, &tags),
@@ -61,8 +77,7 @@ impl address_service_server::AddressService for AddressService {
         Ok(Response::new(Addresses {
             gateway_urls,
             listener_url: listeners.into_iter().min().unwrap_or_default(),
-            portal_url: portal.url.map(without_slash).unwrap_or_default(),
-            portal_port: self.portal_port.map_or(0, u32::from),
+            ..addresses
         }))
     }
 }

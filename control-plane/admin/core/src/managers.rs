@@ -61,6 +61,16 @@ pub fn name_of(
         Kind::UserGroup => GROUPS
             .get(state, EnvironmentId::NONE, id)?
             .map(|group| group.value.document),
+        Kind::Gateway | Kind::Route => {
+            let documents = Documents {
+                kind: kind.name(),
+                level: level::GATEWAYS,
+                is_global: false,
+            };
+            documents
+                .get(state, environment, id)?
+                .map(|stored| stored.value.document)
+        }
         // Applications and subscriptions have no document that could name their manager.
         _ => {
             let stored = SPECIFICATIONS.get(state, environment, &specification_id(kind, id))?;

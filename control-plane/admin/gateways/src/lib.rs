@@ -13,26 +13,32 @@
     reason = "only a node uses this crate, and every failure is an `AdminError`"
 )]
 
+mod api_routes;
 mod binder;
 mod binding;
 mod consents;
+mod impact;
 mod index;
 mod keyless_ids;
 mod keys;
 mod kind;
 mod leader;
 mod notices;
-mod plain_rules;
-mod protected_routes;
 mod protection;
 mod publish;
 mod references;
+mod reservation;
 mod rights;
+mod routes_by_host;
+mod served_hosts;
 mod service;
 mod status;
 mod stored;
+mod view;
 
 pub use self::{
+    api_routes::{ApiRoutes, RouteAddress},
+    impact::RoutingImpact,
     kind::RoutingKind,
     leader::{follow_apis, update_references},
     publish::PublishRoutes,

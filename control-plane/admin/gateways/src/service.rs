@@ -2,19 +2,29 @@
 
 use std::sync::Arc;
 
+use tidegate_control_access::Principal;
 use tidegate_control_admin_core::{
-    AdminError, Call, Store, bounded, environment, resource::plain::Viewer,
+    AdminError, Call, PreparedWrite, Store, bounded, environment, impact::Assessment,
+    resource::plain::Viewer,
 };
 use tidegate_control_distribution::{edges::EdgeDirectory, views::Views};
-use tidegate_model::tags::fold;
+use tidegate_model::{gateway::NAME_BYTES_MAX, tags::fold};
 use tidegate_proto::{
-    admin::v1::{GetRoutingStatusRequest, GetRoutingStatusResponse, gateway_service_server},
+    admin::v1::{
+        GetRoutingStatusRequest, GetRoutingStatusResponse, Impact, PreviewRoutingDeletionRequest,
+        gateway_service_server,
+    },
     raft::v1::PeerEdge,
 };
+use tidegate_state::{Collection as _, StateReader};
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
-use crate::status::routing_status;
+use crate::{
+    rights,
+    status::routing_status,
+    stored::{GATEWAYS, ROUTES, tag_of},
+};
 
 /// The length of a DNS label.
 const TAG_CHARACTERS_MAX: usize = 63;
@@ -59,5 +69,35 @@ impl gateway_service_server::GatewayService for GatewayService {
             routing_status(viewer, &tag, &edges, revision)
         });
         Ok(Response::new(read.await?))
+    }
+
+    async fn preview_routing_deletion(
+        &self,
+        request: Request<PreviewRoutingDeletionRequest>,
+    ) -> Result<Response<Impact>, Status> {
+        let (call, body) = Call::accept(request)?;
+        let environment = environment(&body.environment)?;
+        let documents = [GATEWAYS, ROUTES]
+            .into_iter()
+            .find(|it| it.kind == body.kind);
+        let documents = documents.ok_or_else(|| AdminError::field("kind", "gateway or route"))?;
+        let name = body.name;
+        bounded("name", &name, 1, NAME_BYTES_MAX)?;
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            if !rights::may_read(principal, &environment, tag_of(&name))?
+                || documents.get(state, &environment, &name)?.is_none()
+            {
+                return Err(AdminError::not_found(documents.kind, &name));
+            }
+            let mut write = PreparedWrite::default();
+            write
+                .impact
+                .assumed
+                .push(documents.delete_op(&environment, &name));
+            Ok(write)
+        };
+        let impacts = self.store.dry_run(&call, prepare).await?.notices.impacts;
+        let impact = impacts.values().next().map(Assessment::render);
+        Ok(Response::new(impact.unwrap_or_default()))
     }
 }

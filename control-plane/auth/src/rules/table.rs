@@ -205,11 +205,18 @@ pub(super) const RULES: &[(&str, &[Method])] = &[
     ),
     (
         "tidegate.admin.v1.GatewayService",
-        &[(
-            "GetRoutingStatus",
-            Read,
-            Environment(Permission::Gateway, R),
-        )],
+        &[
+            (
+                "GetRoutingStatus",
+                Read,
+                Environment(Permission::Gateway, R),
+            ),
+            (
+                "PreviewRoutingDeletion",
+                Read,
+                Environment(Permission::Gateway, R),
+            ),
+        ],
     ),
     (
         "tidegate.admin.v1.LoginService",

@@ -18,7 +18,7 @@ use tidegate_control_admin_core::{
     audit_settings::AuditSettings,
     write_rules::{Authorization, WriteRules},
 };
-use tidegate_control_admin_gateways::PublishRoutes;
+use tidegate_control_admin_gateways::{PublishRoutes, RoutingImpact};
 use tidegate_control_admin_governance::{
     audit::AuditRecords, restricted_tags::TagRestrictions, reviews::RequiredReviews,
     scores::MinimumScore,
@@ -74,6 +74,7 @@ pub(super) fn write_rules(
         Box::new(RevokedIds),
         Box::new(DictionaryReads),
         Box::new(DictionariesInUse),
+        Box::new(RoutingImpact),
         Box::new(ChangeImpact),
         Box::new(switches),
         Box::new(older_edges),

@@ -36,7 +36,7 @@ const SAMPLED: &str =
 const FAILED: &str =
     "The impact is unknown, because the comparison has failed. The node's log has the cause.";
 
-/// Reports the impact of every write, as its `ImpactScope` asks.
+/// Reports the impact of every write, as its `ImpactScope` asks. It also judges the findings of earlier rules.
 pub struct ChangeImpact;
 
 /// An API that a write changes, or whose assets it changes.
@@ -55,7 +55,7 @@ impl WriteRule for ChangeImpact {
     }
 
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
-        let impacts = match assess(write) {
+        let mut impacts = match assess(write) {
             // Findings that only inform must not prevent a write, least of all the one that repairs or stops an API.
             Err(error)
                 if write.prepared.impact.guarded.is_empty() && !write.prepared.ops.is_empty() =>
@@ -66,6 +66,7 @@ impl WriteRule for ChangeImpact {
             impacts => impacts?,
         };
         reject_unreadable_waves(&write.prepared.ops, &impacts)?;
+        impacts.append(&mut write.notices.impacts);
         if !write.prepared.impact.is_preview {
             let guarded = impacts.values().filter(|it| it.needs_allow_breaking);
             reject_breaking(guarded.flat_map(|it| it.render().findings))?;

@@ -1,19 +1,21 @@
-//! Warns about changes to objects that a client of the Automation API manages.
+//! Warns about changes to objects that a client of the Automation API or a Gateway API controller manages.
 
 use tidegate_control_admin_core::{AdminError, managers, render};
-use tidegate_model::{Kind, Notice, NoticeCode};
+use tidegate_model::{Kind, Notice, NoticeCode, gateway::CONTROLLER_MANAGER_PREFIX};
 use tidegate_proto::admin::v1::apply_result::Outcome;
 use tidegate_state::StateReader;
 
-use super::batch::Batch;
+use super::{ParsedApply, batch::Batch};
 
-const KINDS: [Kind; 6] = [
+const KINDS: [Kind; 8] = [
     Kind::Api,
     Kind::Application,
     Kind::Subscription,
     Kind::SharedPolicyGroup,
     Kind::Dictionary,
     Kind::UserGroup,
+    Kind::Gateway,
+    Kind::Route,
 ];
 
 impl Batch<'_> {
@@ -24,8 +26,7 @@ impl Batch<'_> {
                 && let Some(kind) = KINDS
                     .into_iter()
                     .find(|kind| kind.manifest_kind() == result.kind)
-                && let Some(manager) =
-                    managers::of(stored, &self.parsed.environment, kind, &result.id)?
+                && let Some(manager) = other_manager(stored, self.parsed, kind, &result.id)?
             {
                 let message =
                     format!("the {kind} is managed by {manager}, which may undo this change");
@@ -38,4 +39,18 @@ impl Batch<'_> {
         }
         Ok(())
     }
+}
+
+fn other_manager(
+    stored: &dyn StateReader,
+    request: &ParsedApply,
+    kind: Kind,
+    id: &str,
+) -> Result<Option<String>, AdminError> {
+    let environment = &request.environment;
+    Ok(match kind {
+        Kind::Gateway | Kind::Route => managers::name_of(stored, environment, kind, id)?
+            .filter(|it| it.starts_with(CONTROLLER_MANAGER_PREFIX) && *it != request.managed_by),
+        _ => managers::of(stored, environment, kind, id)?.map(|it| it.to_string()),
+    })
 }

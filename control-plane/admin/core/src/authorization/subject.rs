@@ -88,7 +88,7 @@ subjects! {
     DeleteMediaRequest DownloadMediaRequest ListMediaRequest UploadMediaRequest => |_| Object::None;
     GetManagerRequest PutSpecificationRequest SpecificationRequest => |_| Object::None;
     ListMigratedRequest ListNamesRequest MigrateItemRequest => |_| Object::None;
-    GetRoutingStatusRequest RenewCertificateRequest RevokeCertificateRequest => |_| Object::None;
+    GetRoutingStatusRequest PreviewRoutingDeletionRequest RenewCertificateRequest RevokeCertificateRequest => |_| Object::None;
     BroadcastRequest GetAddressesRequest => |it| Object::Apis(vec![it.api.clone()]);
     CreatePageRequest GetPageDocumentRequest ListPageTreeRequest PreviewPageRequest UpdatePageRequest
         => |_| Object::None;

@@ -1,11 +1,15 @@
 //! Where and how clients reach an API.
 
+use std::collections::BTreeSet;
+
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_control_admin_gateways::{ApiRoutes, RouteAddress};
 use tidegate_model::{
     Api,
-    api::{Listener, Plan, PlanMode},
+    api::{Listener, Plan, PlanMode, PlanSecurity, SecurityKind},
     portal::{Gateway, HttpAddress},
+    tags::fold,
 };
 use tidegate_policies::StatedBudget;
 use tidegate_proto::portal::v1::{Connection, Snippet};
@@ -23,6 +27,8 @@ pub(crate) struct Served<'a> {
     /// Its deployment, or else its draft. Plans that are only in the draft follow the deployed ones.
     api: Api,
     gateways: Vec<&'a Gateway>,
+    /// Empty if it has a listener of its own, which is then the address that its owner publishes.
+    routes: Vec<RouteAddress>,
     ai: Option<AiOffer>,
 }
 
@@ -47,14 +53,19 @@ impl<'a> Served<'a> {
         }
         let gateways = gateways.iter().filter(|one| one.tags.accepts(&api.tags));
         let groups = live.map(|live| live.groups).unwrap_or_default();
+        let routes = match api.has_only_routes() {
+            true => ApiRoutes::read(state, environment, &ApiId::unchecked(id))?.into_addresses(),
+            false => Vec::new(),
+        };
         Ok(Self {
+            routes,
             gateways: gateways.collect(),
             ai: AiOffer::read(state, environment, &api, groups)?,
             api,
         })
     }
 
-    /// Returns the URL of each path on each gateway.
+    /// Returns the URL of each path on each gateway, or those of its routes.
     pub(super) fn urls(&self) -> Vec<String> {
         let mut bases: Vec<_> = self.gateways.iter().map(|one| one.url.as_ref()).collect();
         bases.retain(Option::is_some);
@@ -76,7 +87,48 @@ impl<'a> Served<'a> {
                 }
             }
         }
+        for url in self
+            .routes
+            .iter()
+            .filter_map(|it| self.route_url(it))
+            .take(URLS_MAX)
+        {
+            if !urls.contains(&url) {
+                urls.push(url);
+            }
+        }
         urls
+    }
+
+    fn gateway_of(&self, route: &RouteAddress) -> Option<&Gateway> {
+        let tags = BTreeSet::from([route.tag.clone()]);
+        let mut gateways = self.gateways.iter().copied();
+        gateways.find(|it| it.url.is_some() && it.tags.accepts(&tags))
+    }
+
+    fn route_url(&self, route: &RouteAddress) -> Option<String> {
+        Some(match &route.host {
+            // A wildcard cannot be called.
+            Some(host) => route.url(&host.replace('*', "www")),
+            None => route.url(self.gateway_of(route)?.url.as_ref()?.host_str()?),
+        })
+    }
+
+    /// Returns a `curl` line for the first route that serves a plan.
+    fn route_snippet(&self, plan: &Plan, security: &PlanSecurity) -> Option<Snippet> {
+        let route = self.routes.iter().find(|route| {
+            (plan.tags.is_empty() || plan.tags.iter().any(|tag| fold(tag) == route.tag))
+                && (route.is_https || security.kind != SecurityKind::Mtls)
+        })?;
+        let url = self
+            .route_url(route)
+            .unwrap_or_else(|| route.url(UNKNOWN_HOST));
+        Some(curl::request(
+            self.gateway_of(route),
+            route.method.as_deref(),
+            &url,
+            security,
+        ))
     }
 
     fn plan(&self, id: &PlanId) -> Option<&Plan> {
@@ -101,7 +153,8 @@ impl<'a> Served<'a> {
         let snippets = self.api.listeners.iter().flat_map(|one| match one {
             Listener::Http(http) => curl::snippets(&gateways, http, security),
             Listener::Kafka(kafka) => kafka_client::snippets(&gateways, kafka, security.kind),
-            Listener::Subscription(_) | Listener::Tcp(_) | Listener::Route(_) => Vec::new(),
+            Listener::Route(_) => Vec::from_iter(self.route_snippet(plan, security)),
+            Listener::Subscription(_) | Listener::Tcp(_) => Vec::new(),
         });
         let allowed = self.ai.as_ref().map(|ai| ai.allowed(plan));
         let (models, tools) = allowed.unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The `curl` lines of an HTTP listener.
+//! The `curl` lines of an HTTP listener or a route.
 
 use tidegate_model::{
     api::{
@@ -51,6 +51,28 @@ pub(super) fn snippets(
         snippet("curl", words.join(" "))
     });
     lines.collect()
+}
+
+/// Returns the line of one plain request.
+pub(super) fn request(
+    gateway: Option<&Gateway>,
+    method: Option<&str>,
+    url: &str,
+    security: &PlanSecurity,
+) -> Snippet {
+    let method = match method {
+        None | Some("GET") => String::new(),
+        Some("HEAD") => "-I".to_owned(),
+        Some(method) => format!("-X {}", quote(method)),
+    };
+    let mut words = vec![
+        "curl".to_owned(),
+        method,
+        credentials(gateway, security),
+        quote_url(url),
+    ];
+    words.retain(|word| !word.is_empty());
+    snippet("curl", words.join(" "))
 }
 
 /// Returns the paths, beginning with those that are meant for consumers.

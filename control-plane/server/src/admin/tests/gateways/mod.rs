@@ -1,9 +1,13 @@
 //! Gateways and routes.
 
+mod addresses;
 mod bindings;
+mod exports;
 pub(super) mod fixture;
+mod impact;
 mod notices;
 mod protection;
 mod references;
+mod reservations;
 mod status;
 mod writes;

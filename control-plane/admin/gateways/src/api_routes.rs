@@ -1,0 +1,189 @@
+//! The routes that run an API, and where clients reach them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tidegate_control_access::Principal;
+use tidegate_control_admin_core::AdminError;
+use tidegate_model::gateway::{Gateway, Match, PathMatch, PortProtocol, Route, RouteObject};
+use tidegate_proto::admin::v1::ApiRoute;
+use tidegate_state::{ApiId, EnvironmentId, StateReader, derived::DerivedIndex as _};
+
+use crate::{
+    index::RoutingIndex,
+    rights,
+    served_hosts::served_hosts,
+    stored::{object, tag_of},
+};
+
+const ROUTES_MAX: usize = 100;
+const ADDRESSES_PER_ROUTE: usize = 20;
+
+/// The routes with a rule that is bound to one API, which therefore consents to them.
+#[derive(Default)]
+pub struct ApiRoutes {
+    by_id: BTreeMap<String, Vec<RouteAddress>>,
+    /// The number of routes beyond the limit.
+    pub omitted: u32,
+}
+
+/// One path of a route on one host and port.
+pub struct RouteAddress {
+    pub tag: String,
+    pub is_https: bool,
+    /// It may begin with a wildcard. `None` is every host.
+    pub host: Option<String>,
+    /// `None` is every method.
+    pub method: Option<String>,
+    port: u16,
+    path: String,
+}
+
+impl RouteAddress {
+    /// Returns its URL on `host`.
+    pub fn url(&self, host: &str) -> String {
+        let (scheme, default_port) = if self.is_https {
+            ("https", 443)
+        } else {
+            ("http", 80)
+        };
+        match self.port == default_port {
+            true => format!("{scheme}://{host}{}", self.path),
+            false => format!("{scheme}://{host}:{}{}", self.port, self.path),
+        }
+    }
+}
+
+impl ApiRoutes {
+    /// Checks no right: whoever may see an API may see its addresses.
+    pub fn read(
+        state: &dyn StateReader,
+        environment: &EnvironmentId,
+        api: &ApiId,
+    ) -> Result<Self, AdminError> {
+        let index = RoutingIndex::of(state, environment)?;
+        let references = index.references.by_key().iter();
+        let references = references.filter(|(reference, _)| reference.id.as_ref() == Some(api));
+        let (mut found, mut gateways) = (Self::default(), BTreeMap::<String, Gateway>::new());
+        for id in BTreeSet::from_iter(references.flat_map(|(_, ids)| ids)) {
+            let Some((tag, entry)) = index.tags.get(tag_of(id)).zip(index.route(id)) else {
+                continue;
+            };
+            let matches = bound_matches(&entry.object, api);
+            if matches.is_empty() {
+                continue;
+            }
+            if found.by_id.len() == ROUTES_MAX {
+                found.omitted += 1;
+                continue;
+            }
+            let route = &entry.object.route;
+            for name in route.parents.iter().map(|it| &it.gateway) {
+                if let Some(new) = tag
+                    .gateways
+                    .get(name)
+                    .filter(|_| !gateways.contains_key(name))
+                {
+                    gateways.insert(name.clone(), object(state, &new.version.object_hash)?);
+                }
+            }
+            found
+                .by_id
+                .insert(id.clone(), addresses(route, &matches, &gateways));
+        }
+        Ok(found)
+    }
+
+    /// Returns all addresses, beginning with those that have TLS.
+    pub fn into_addresses(self) -> Vec<RouteAddress> {
+        let mut all = Vec::from_iter(self.by_id.into_values().flatten());
+        all.sort_by_key(|it| !it.is_https);
+        all
+    }
+
+    /// Leaves out the name of a route that the caller may not read.
+    pub fn render(
+        &self,
+        principal: &Principal<'_>,
+        environment: &EnvironmentId,
+    ) -> Result<Vec<ApiRoute>, AdminError> {
+        let mut routes = Vec::new();
+        for (id, addresses) in &self.by_id {
+            let is_readable = rights::may_read(principal, environment, tag_of(id))?;
+            let urls = addresses
+                .iter()
+                .map(|it| it.url(it.host.as_deref().unwrap_or("*")));
+            routes.push(ApiRoute {
+                name: if is_readable {
+                    id.clone()
+                } else {
+                    String::new()
+                },
+                tag: tag_of(id).to_owned(),
+                urls: Vec::from_iter(BTreeSet::from_iter(urls)),
+            });
+        }
+        Ok(routes)
+    }
+}
+
+fn bound_matches(object: &RouteObject, api: &ApiId) -> Vec<Match> {
+    let rules = object.route.rules.iter();
+    rules
+        .filter(|rule| !object.reserved && object.api_of(rule) == Some(api))
+        .flat_map(|rule| rule.effective_matches().into_owned())
+        .collect()
+}
+
+fn addresses(
+    route: &Route,
+    matches: &[Match],
+    gateways: &BTreeMap<String, Gateway>,
+) -> Vec<RouteAddress> {
+    let paths = Vec::from_iter(
+        matches
+            .iter()
+            .filter_map(|it| Some((path_of(it)?, &it.method))),
+    );
+    let attached = route.parents.iter().filter_map(|parent| {
+        gateways
+            .get(&parent.gateway)?
+            .ports
+            .iter()
+            .find_map(|port| {
+                let listener = port
+                    .listeners
+                    .iter()
+                    .find(|it| it.name == parent.listener)?;
+                Some((parent, port, listener))
+            })
+    });
+    let mut found = Vec::new();
+    for (parent, port, listener) in attached {
+        for host in served_hosts(parent, listener.host.as_deref()) {
+            for &(path, method) in &paths {
+                found.push(RouteAddress {
+                    tag: route.tag.clone(),
+                    is_https: port.protocol == PortProtocol::Https,
+                    host: (host != "*").then(|| host.to_owned()),
+                    method: method.clone(),
+                    port: port.port,
+                    path: path.to_owned(),
+                });
+                if found.len() == ADDRESSES_PER_ROUTE {
+                    return found;
+                }
+            }
+        }
+    }
+    found
+}
+
+/// Returns `None` if no path alone reaches the match, because a client would send its credentials to another rule.
+fn path_of(conditions: &Match) -> Option<&str> {
+    let path = match &conditions.path {
+        PathMatch::Exact(path) => path.as_str(),
+        PathMatch::Prefix(path) => path.trim_end_matches('/'),
+        PathMatch::Regex(_) => return None,
+    };
+    (conditions.headers.is_empty() && conditions.query.is_empty()).then_some(path)
+}

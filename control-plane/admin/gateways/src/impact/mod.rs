@@ -1,0 +1,7 @@
+//! Finds the requests that a change to gateways and routes opens, or no longer serves.
+
+mod listeners;
+mod requests;
+mod rule;
+
+pub use self::rule::RoutingImpact;
