@@ -31,21 +31,21 @@ pub(super) async fn wait(
         }
     }
     for (tag, applied) in by_tag {
-        let status = poll(global, tag, &applied).await?;
+        let status = poll(|| of_tag(global, tag), global.timeout, &applied).await?;
         output::note(&summary(tag, &status, min_edges)?);
     }
     Ok(())
 }
 
 /// Returns the status of the applied resources once none is pending, or at the timeout.
-async fn poll(
-    global: &Global,
-    tag: &str,
+async fn poll<F: Future<Output = Result<GetRoutingStatusResponse, Failure>>>(
+    mut read: impl FnMut() -> F,
+    timeout: Duration,
     applied: &[&ApplyResult],
 ) -> Result<GetRoutingStatusResponse, Failure> {
     let start = Instant::now();
     loop {
-        let result = of_tag(global, tag).await.map(|it| restrict(it, applied));
+        let result = read().await.map(|it| restrict(it, applied));
         let is_pending = match &result {
             Ok(status) => status
                 .problems
@@ -53,7 +53,7 @@ async fn poll(
                 .any(|it| Reason::parse(&it.reason) == Reason::Pending),
             Err(failure) => failure.is_transient(),
         };
-        if !is_pending || start.elapsed() >= global.timeout {
+        if !is_pending || start.elapsed() >= timeout {
             return result;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -106,6 +106,59 @@ mod tests {
     use tidegate_proto::admin::v1::RoutingProblem;
 
     use super::*;
+
+    type Reply = Result<GetRoutingStatusResponse, Failure>;
+
+    fn with_problem(name: &str, reason: Reason) -> GetRoutingStatusResponse {
+        let problem = RoutingProblem {
+            kind: ROUTE.name().to_owned(),
+            name: name.to_owned(),
+            reason: reason.as_str().to_owned(),
+            ..RoutingProblem::default()
+        };
+        GetRoutingStatusResponse {
+            problems: vec![problem],
+            ..GetRoutingStatusResponse::default()
+        }
+    }
+
+    /// Polls for the route `eu.shop`, which must take exactly these replies.
+    async fn poll_through(replies: Vec<Reply>, timeout: Duration) -> Reply {
+        let applied = ApplyResult {
+            kind: ROUTE.manifest_kind().to_owned(),
+            id: "eu.shop".to_owned(),
+            ..ApplyResult::default()
+        };
+        let mut replies = replies.into_iter();
+        let read = || std::future::ready(replies.next().unwrap());
+        let result = poll(read, timeout, &[&applied]).await;
+        assert!(replies.next().is_none());
+        result
+    }
+
+    #[tokio::test]
+    async fn polling_outlasts_an_outage_and_ignores_other_routes() {
+        let replies = vec![
+            Ok(with_problem("eu.shop", Reason::Pending)),
+            Err(Failure::unreachable("no leader")),
+            Ok(with_problem("eu.blog", Reason::Pending)),
+        ];
+        let status = poll_through(replies, Duration::MAX).await.unwrap();
+        assert!(status.problems.is_empty());
+    }
+
+    #[tokio::test]
+    async fn polling_fails_at_a_lasting_problem_or_the_timeout() {
+        for (reply, timeout) in [
+            (Ok(with_problem("eu.shop", Reason::NoParent)), Duration::MAX),
+            (Err(Failure::failed("denied")), Duration::MAX),
+            (Ok(with_problem("eu.shop", Reason::Pending)), Duration::ZERO),
+            (Err(Failure::unreachable("no leader")), Duration::ZERO),
+        ] {
+            let status = poll_through(vec![reply], timeout).await;
+            assert!(status.and_then(|it| summary("eu", &it, None)).is_err());
+        }
+    }
 
     #[test]
     fn only_the_problems_of_applied_resources_fail_the_wait() {

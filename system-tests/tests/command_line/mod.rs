@@ -5,6 +5,7 @@ mod dev;
 mod impact;
 mod messages;
 mod progress;
+mod routes;
 mod sandbox;
 mod subscription_file;
 mod testing;
