@@ -9,6 +9,7 @@ use tidegate_control_admin_core::{
     AdminError,
     authorization::{Check, DocumentChange, KindRules, Watcher},
     lookup,
+    private_keys::PrivateKeys,
     resource::{
         Request, api_owned,
         plain::{PlainHooks, Viewer},
@@ -22,7 +23,6 @@ use tidegate_model::{
     lenient::Lenient as _,
 };
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_sealing::is_sealed;
 use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, ReadError, StateReader};
 use tidegate_telemetry::clock::now_ms;
 
@@ -86,21 +86,8 @@ impl PlainHooks for Certificates {
         match spec.source {
             Source::Secret { .. } => Ok(()),
             Source::Uploaded { chain, key } => {
-                // Exports have encrypted keys. A copy in another team's certificate would send the key to that team's edges.
-                let is_copy =
-                    is_sealed(key.expose()) && !upload::has_key(request.key, before, key.expose());
-                if is_copy
-                    && !request
-                        .principal
-                        .rights(&Target::in_environment(request.environment))?
-                        .is_admin()
-                {
-                    return Err(AdminError::field(
-                        "key",
-                        "the key itself: only an administrator can copy an encrypted key",
-                    ));
-                }
-                let pair = upload::parse(request.key, chain.expose(), key.expose())?;
+                let keys = PrivateKeys::new(request, before.and_then(|it| Pem::of(it).key))?;
+                let pair = upload::parse(chain.expose(), &keys.open(key.expose())?)?;
                 upload::store(request.key, &pair, &spec.hosts, before, document)?;
                 // The hosts may now be those of the chain.
                 Certificate::read(document)

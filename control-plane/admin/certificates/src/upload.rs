@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use tidegate_certificate::{CLOCK_SKEW_MS, KeyPair};
 use tidegate_control_admin_core::{AdminError, definition::set_fields};
 use tidegate_model::{Violation, lenient::Lenient as _, lenient_structs};
-use tidegate_sealing::{SealingKey, is_sealed, webhook::Credential};
+use tidegate_sealing::{SealingKey, webhook::Credential};
 use tidegate_telemetry::clock::now_ms;
 
 lenient_structs! {
@@ -17,24 +17,9 @@ lenient_structs! {
     }
 }
 
-/// Parses a chain with its key, which may be sealed.
-pub(crate) fn parse(sealing: &SealingKey, chain: &str, key: &str) -> Result<KeyPair, AdminError> {
-    let expected = "the key itself: this value was encrypted for another environment or cluster";
-    let opened = is_sealed(key)
-        .then(|| Credential::CertificateKey.open(sealing, key))
-        .transpose();
-    let opened = opened.map_err(|_foreign| AdminError::field("key", expected))?;
-    KeyPair::parse(chain, opened.as_deref().unwrap_or(key))
-        .map_err(|error| AdminError::field(error.field(), &error.to_string()))
-}
-
-/// Returns whether the `stored` document has this sealed key, perhaps under a key of another generation.
-pub(crate) fn has_key(sealing: &SealingKey, stored: Option<&Value>, sealed: &str) -> bool {
-    let current = |sealed: &str| {
-        let resealed = Credential::CertificateKey.reseal(sealing, sealed);
-        resealed.unwrap_or_else(|| sealed.to_owned())
-    };
-    stored.and_then(|stored| Pem::of(stored).key).map(current) == Some(current(sealed))
+/// Parses a chain with its key.
+pub(crate) fn parse(chain: &str, key: &str) -> Result<KeyPair, AdminError> {
+    KeyPair::parse(chain, key).map_err(|error| AdminError::field(error.field(), &error.to_string()))
 }
 
 /// `before` is the stored document, and `hosts` are those of the new one.

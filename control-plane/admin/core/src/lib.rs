@@ -40,6 +40,7 @@ pub mod managers;
 pub mod mint;
 pub mod paging;
 pub mod portal_settings;
+pub mod private_keys;
 pub mod registry;
 pub mod render;
 pub mod resource;

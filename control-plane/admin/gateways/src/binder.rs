@@ -1,26 +1,22 @@
 //! Binds the rules of routes to their APIs, and publishes the result.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_model::{
     ErrorCode,
-    gateway::{Route, RouteObject, Rule, overlaps},
+    gateway::{Route, RouteObject},
 };
-use tidegate_state::{Collection as _, DocumentRecord, derived::DerivedIndex as _};
+use tidegate_state::{Collection as _, DocumentRecord, ResourceKind, key};
 
 use crate::{
-    binding::{Binding, BoundRoute, SUSPENDED, is_suspended},
-    consents::Consents,
+    binding::{Binding, BoundRoute, Cause, LAST, Numbers},
     index::RouteEntry,
-    plain_rules::{self, PlainRoute},
-    protected_routes::{ProtectedRoutes, is_protected},
-    protection::{Denials, Protection},
+    protection::{Denials, Requirements},
     references::Resolver,
+    reservation,
+    routes_by_host::{RoutesByHost, is_protected},
     stored::{self, ROUTE_LOCKS, ROUTES, publish_op, tag_of},
 };
 
@@ -28,230 +24,268 @@ use crate::{
 const ROUTES_PER_WRITE: usize = 200;
 const BYTES_PER_WRITE: usize = 512 * 1024;
 
-/// Binds the routes of one write, in their order.
+/// Binds the routes of one write. Their order in it decides nothing.
 pub(crate) struct Binder<'a> {
     resolver: Resolver<'a>,
-    /// The routes whose stored versions no longer count.
-    replaced: BTreeSet<String>,
-    written: BTreeMap<String, (RouteObject, Binding)>,
-    written_protected: ProtectedRoutes,
-    /// The highest sequence number of each tag whose bindings the write changes.
-    sequences: BTreeMap<String, u64>,
+    /// The routes whose stored versions no longer count; `None` if nothing replaces one.
+    written: BTreeMap<String, Option<(RouteObject, Binding)>>,
+    by_host: RoutesByHost,
+    /// The tags whose routes the write changes.
+    locked: BTreeSet<String>,
+    /// The highest sequence number in those tags.
+    sequence: u64,
     write: PreparedWrite,
-    bytes: usize,
 }
 
 impl<'a> Binder<'a> {
-    pub(crate) fn new(resolver: Resolver<'a>, deleted: &BTreeSet<&str>) -> Self {
+    pub(crate) fn new(resolver: Resolver<'a>) -> Self {
         Self {
             resolver,
-            replaced: deleted.iter().copied().map(str::to_owned).collect(),
             written: BTreeMap::new(),
-            written_protected: ProtectedRoutes::default(),
-            sequences: BTreeMap::new(),
+            by_host: RoutesByHost::default(),
+            locked: BTreeSet::new(),
+            sequence: 0,
             write: PreparedWrite::default(),
-            bytes: 0,
         }
     }
 
-    /// Publishes a route that the write stores, or rejects it.
-    pub(crate) fn admit(&mut self, record: &DocumentRecord) -> Result<(), AdminError> {
-        let id = record.id.as_str();
-        let (object, binding, denials) = self.bind(record)?;
-        // A rule that is already suspended must not prevent edits of the others.
-        let known = self.resolver.index.route(id);
-        let was_suspended = |rule: &Rule| {
-            let mut rules = known.into_iter().flat_map(|it| &it.object.route.rules);
-            rules.any(|it| is_suspended(it) && it.matches == rule.matches)
+    /// Begins, reduces or ends the reservation of a deleted route.
+    pub(crate) fn reserve(&mut self, id: &str) -> Result<(), AdminError> {
+        let Some(entry) = self.resolver.index.route(id) else {
+            return Ok(());
         };
-        for (index, reason) in denials.new {
-            if !object.route.rules.get(index).is_some_and(was_suspended) {
-                let message = format!("rules[{index}] of the route {id:?} {reason}");
+        self.lock(id)?;
+        let remainder = reservation::remainder(self.resolver, entry);
+        if remainder.is_none() {
+            self.release(id, entry)?;
+        }
+        self.set(id, remainder);
+        Ok(())
+    }
+
+    /// Keeps only the former names of renamed APIs, which the manifest of the route may still have.
+    fn release(&mut self, id: &str, entry: &RouteEntry) -> Result<(), AdminError> {
+        let (resolver, environment) = (self.resolver, self.resolver.environment);
+        if entry.object.reserved {
+            self.write.ops.push(ROUTE_LOCKS.delete_op(environment, id));
+        }
+        let (mut binding, mut owners) = (Binding::default(), Vec::new());
+        for (name, api) in &entry.object.apis {
+            if resolver.allows(api, &entry.object.route)
+                && resolver.api(name, None)?.as_ref() != Some(api)
+            {
+                binding.apis.insert(name.clone(), Some(api.clone()));
+                owners.push(key::resource(ResourceKind::Api, environment, api));
+            }
+        }
+        if !owners.is_empty() {
+            let record = DocumentRecord {
+                owners,
+                ..record(id, &binding)
+            };
+            self.write.ops.push(ROUTE_LOCKS.put_op(environment, record));
+        }
+        Ok(())
+    }
+
+    /// Binds as many of these stored routes again as fit into one write. The leader does the rest.
+    pub(crate) fn republish(&mut self, ids: BTreeSet<&str>) -> Result<(), AdminError> {
+        let Resolver {
+            state,
+            environment,
+            index,
+            ..
+        } = self.resolver;
+        let ids = ids.into_iter().filter(|id| !self.written.contains_key(*id));
+        let mut entries = Vec::from_iter(ids.filter_map(|id| Some((id, index.route(id)?))));
+        // A plain rule must not reach the new host of a listener before the rules that hold it back.
+        entries.sort_by_key(|(_, entry)| entry.object.apis.is_empty());
+        let (mut documents, mut bytes) = (Vec::new(), 0);
+        for (id, entry) in entries.into_iter().take(ROUTES_PER_WRITE) {
+            match ROUTES.get(state, environment, id)? {
+                Some(document) => documents.push(document.value),
+                None => self.reserve(id)?,
+            }
+            bytes += stored::object_bytes(state, &entry.version.object_hash)?.len();
+            if bytes > BYTES_PER_WRITE {
+                break;
+            }
+        }
+        self.bind(&Vec::from_iter(&documents), Cause::Outdated)
+    }
+
+    /// Binds routes together. A conflict suspends the rule, or fails if the caller has just added it.
+    pub(crate) fn bind(
+        &mut self,
+        records: &[&DocumentRecord],
+        cause: Cause,
+    ) -> Result<(), AdminError> {
+        let mut by_age = BTreeMap::<u64, BTreeMap<&str, Route>>::new();
+        for record in records {
+            self.lock(&record.id)?;
+            let route = Route::read(&decode(record)?).map_err(AdminError::Invalid)?;
+            by_age
+                .entry(route.rank.created_ms)
+                .or_default()
+                .insert(&record.id, route);
+        }
+        let first_new = self.sequence + 1;
+        self.sequence = first_new + by_age.len() as u64;
+        let mut added = Vec::new();
+        for (new, routes) in (first_new..).zip(by_age.into_values()) {
+            let numbers = Numbers {
+                new,
+                suspended: self.sequence,
+            };
+            for (id, route) in routes {
+                added.push((id, self.add(id, route, numbers, cause)?));
+            }
+        }
+        for (id, was_suspended) in added {
+            let denials = self.denials(id, first_new, cause);
+            let mut new = denials.new.iter().filter(|_| cause == Cause::Stored);
+            if let Some((rule, (other, reason))) = new.find(|it| !was_suspended.contains(it.0)) {
+                let whose = match self.current(other).is_some_and(|it| it.object.reserved) {
+                    true => "that are still reserved for the deleted",
+                    false => "of the",
+                };
+                let message = format!(
+                    "rules[{rule}] of the route {id:?} may match requests {whose} route {other:?}, {reason}"
+                );
                 return Err(AdminError::precondition(
                     ErrorCode::ProtectedRequests,
                     message,
                 ));
             }
+            if let Some(Some((object, binding))) = self.written.get_mut(id) {
+                for rule in denials.rules {
+                    object.route.rules[rule].suspended = true;
+                    binding.matches[rule].fill(LAST);
+                }
+            }
         }
-        self.publish(id, &object);
-        self.store(id, object, binding);
         Ok(())
     }
 
-    /// Binds as many of these stored routes again as fit into one write. The leader does the rest.
-    pub(crate) fn republish(&mut self, mut ids: BTreeSet<&str>) -> Result<(), AdminError> {
+    /// Returns the write, which conflicts with any other that changes routes of the same tags.
+    pub(crate) fn finish(self) -> PreparedWrite {
+        let (environment, mut write) = (self.resolver.environment, self.write);
+        for (id, written) in &self.written {
+            let Some((object, binding)) = written else {
+                continue;
+            };
+            let owner = (!object.reserved).then(|| ROUTES.resource_key(environment, id));
+            let record = DocumentRecord {
+                owners: Vec::from_iter(owner),
+                ..record(id, binding)
+            };
+            write.ops.push(ROUTE_LOCKS.put_op(environment, record));
+            write
+                .ops
+                .push(publish_op(environment, ROUTES.kind, id, object).into());
+        }
+        for tag in &self.locked {
+            write
+                .ops
+                .push(ROUTE_LOCKS.put_op(environment, record(tag, &self.sequence)));
+        }
+        write
+    }
+
+    fn lock(&mut self, route: &str) -> Result<(), AdminError> {
+        let (environment, tag) = (self.resolver.environment, tag_of(route));
+        if self.locked.insert(tag.to_owned()) {
+            let (revision, sequence) =
+                match ROUTE_LOCKS.get(self.resolver.state, environment, tag)? {
+                    Some(lock) => (lock.revision, decode::<u64>(&lock.value)?),
+                    None => (0, 0),
+                };
+            self.sequence = self.sequence.max(sequence);
+            self.write
+                .preconditions
+                .push(ROUTE_LOCKS.precondition(environment, tag, revision));
+        }
+        Ok(())
+    }
+
+    /// Adds a route with no rule suspended. Returns the positions of those that were, or that its manifest marks so.
+    fn add(
+        &mut self,
+        id: &str,
+        route: Route,
+        numbers: Numbers,
+        cause: Cause,
+    ) -> Result<BTreeSet<usize>, AdminError> {
         let Resolver {
             state,
             environment,
             index,
+            ..
         } = self.resolver;
-        ids.retain(|id| !self.replaced.contains(*id));
-        for id in ids.into_iter().take(ROUTES_PER_WRITE) {
-            let (Some(entry), Some(document)) =
-                (index.route(id), ROUTES.get(state, environment, id)?)
-            else {
-                continue;
-            };
-            let (object, mut binding, _) = self.bind(&document.value)?;
-            if object == stored::object::<RouteObject>(state, &entry.version.object_hash)? {
-                // Otherwise two routes could outdate each other for ever.
-                binding.sequence = entry.binding.sequence;
-            } else {
-                self.publish(id, &object);
-            }
-            self.store(id, object, binding);
-            let unchanged = ROUTES.precondition(environment, id, entry.version.document_revision);
-            self.write.preconditions.push(unchanged);
-            if self.bytes > BYTES_PER_WRITE {
-                break;
-            }
+        let known = ROUTE_LOCKS.get(state, environment, id)?;
+        let known = known.map(|it| decode::<Binding>(&it.value)).transpose()?;
+        let (mut object, mut binding) = self.resolver.resolve(route, &known.unwrap_or_default())?;
+        let mut before = index.route(id).map(RouteEntry::bound);
+        if before.is_none()
+            && let Some(predecessor) = index.predecessor(&object.route)
+        {
+            let (resolved, names) = self.resolver.resolve(object.route, predecessor.binding)?;
+            (object, binding.apis, before) = (resolved, names.apis, Some(predecessor));
         }
-        Ok(())
+        for rule in &mut object.route.rules {
+            let mut rules = before.iter().flat_map(|it| &it.object.route.rules);
+            rule.suspended |= rules.any(|it| it.suspended && it.matches == rule.matches);
+        }
+        binding.number(&object.route, before, numbers, cause);
+        let mut suspended = BTreeSet::new();
+        for (position, rule) in object.route.rules.iter_mut().enumerate() {
+            suspended.extend(std::mem::take(&mut rule.suspended).then_some(position));
+        }
+        self.set(id, Some((object, binding)));
+        Ok(suspended)
     }
 
-    /// Returns the write, which conflicts with any other that binds routes of the same tags.
-    pub(crate) fn finish(self) -> Result<PreparedWrite, AdminError> {
-        let (environment, mut write) = (self.resolver.environment, self.write);
-        for tag in self.sequences.keys() {
-            let lock = ROUTE_LOCKS.get(self.resolver.state, environment, tag)?;
-            let revision = lock.map_or(0, |lock| lock.revision);
-            write
-                .preconditions
-                .push(ROUTE_LOCKS.precondition(environment, tag, revision));
-            write
-                .ops
-                .push(ROUTE_LOCKS.put_op(environment, empty_record(tag)));
-        }
-        Ok(write)
+    fn set(&mut self, id: &str, route: Option<(RouteObject, Binding)>) {
+        self.by_host.set(id, route.as_ref().map(|it| &it.0.route));
+        self.written.insert(id.to_owned(), route);
     }
 
-    fn bind(
-        &mut self,
-        record: &DocumentRecord,
-    ) -> Result<(RouteObject, Binding, Denials), AdminError> {
-        let route = Route::read(&decode(record)?).map_err(AdminError::Invalid)?;
-        let (id, resolver) = (record.id.as_str(), self.resolver);
-        let mut object = RouteObject {
-            route,
-            apis: BTreeMap::new(),
+    /// Returns a route as the write has left it so far.
+    fn current(&self, id: &str) -> Option<BoundRoute<'_>> {
+        match self.written.get(id) {
+            Some(written) => written
+                .as_ref()
+                .map(|(object, binding)| BoundRoute { object, binding }),
+            None => self.resolver.index.route(id).map(RouteEntry::bound),
+        }
+    }
+
+    fn denials(&self, id: &str, first_new: u64, cause: Cause) -> Denials {
+        let Some(own) = self.current(id).filter(|it| is_protected(&it.object.route)) else {
+            return Denials::default();
         };
-        self.replaced.insert(id.to_owned());
-        if !is_protected(&object.route) {
-            return Ok((object, Binding::default(), Denials::default()));
-        }
-        let known = resolver.index.route(id).map(RouteEntry::bound);
-        let mut binding = Binding::new(&object.route, known, self.next_sequence(tag_of(id)));
-        let consents: Arc<Consents> = Consents::of(resolver.state, resolver.environment)?;
-        let mut protection = Protection {
-            consents: &consents,
-            binding: &mut binding,
-        };
-        for name in BTreeSet::from_iter(object.route.apis()) {
-            let kept = known.and_then(|it| it.binding.apis.get(name)?.as_ref());
-            let api = resolver.resolve(name, kept)?;
-            if let Some(api) = &api
-                && protection.allows(api, &object.route)
-            {
-                object.apis.insert(name.to_owned(), api.clone());
-            }
-            protection.binding.apis.insert(name.to_owned(), api);
-        }
-        let mut denials = protection.check(&object, &self.foreign(&object.route));
-        let (before, plain) = (
-            known.map(|it| it.binding),
-            self.foreign_plain(&object.route),
-        );
-        plain_rules::check(&mut protection, &object, before, &plain, &mut denials);
-        for (index, rule) in object.route.rules.iter_mut().enumerate() {
-            if denials.rules.contains(&index) {
-                rule.api = Some(SUSPENDED.to_owned());
-            }
-        }
-        Ok((object, binding, denials))
-    }
-
-    fn next_sequence(&mut self, tag: &str) -> u64 {
-        let index = self.resolver.index.tags.get(tag);
-        let last = self.sequences.entry(tag.to_owned()).or_insert_with(|| {
-            let routes = index.into_iter().flat_map(|it| it.routes.values());
-            routes
-                .map(|it| it.binding.highest_number())
-                .max()
-                .unwrap_or(0)
-        });
-        *last += 1;
-        *last
-    }
-
-    /// Returns the routes of other namespaces that name an API on a host of `route`, as the write has left them so far.
-    fn foreign(&self, route: &Route) -> Vec<(&str, BoundRoute<'_>)> {
+        let route = &own.object.route;
         let tag = self.resolver.index.tags.get(&route.tag);
-        let mut others = tag
-            .map(|it| it.foreign_protected(route))
-            .unwrap_or_default();
-        others.retain(|(id, _)| !self.replaced.contains(*id));
-        for id in self.written_protected.sharing_hosts(route) {
-            if let Some((object, binding)) = self.written.get(id)
-                && object.route.namespace != route.namespace
-            {
-                others.push((id.as_str(), BoundRoute { object, binding }));
-            }
-        }
-        others
-    }
-
-    /// Returns the routes of other namespaces that overlap `route` and have a rule without an API, as the write has left them so far.
-    fn foreign_plain(&self, route: &Route) -> Vec<PlainRoute<'_>> {
-        let index = self.resolver.index;
-        let known = index
-            .tags
-            .get(&route.tag)
-            .into_iter()
-            .flat_map(|it| &it.routes);
-        known
-            .filter(|(id, _)| !self.replaced.contains(id.as_str()))
-            .map(|(id, entry)| (id, &entry.object.route))
-            .chain(self.written.iter().map(|(id, it)| (id, &it.0.route)))
-            .filter(|&(_, other)| {
-                other.tag == route.tag
-                    && other.namespace != route.namespace
-                    && other.rules.iter().any(|rule| rule.api.is_none())
-                    && !overlaps(other, route).is_empty()
-            })
-            .map(|(id, other)| PlainRoute {
-                id: id.as_str(),
-                revision: index.route(id).map_or(0, |it| it.version.document_revision),
-                route: other,
-            })
-            .collect()
-    }
-
-    fn publish(&mut self, id: &str, object: &RouteObject) {
-        let op = publish_op(self.resolver.environment, ROUTES.kind, id, object);
-        self.bytes += op.object.len();
-        self.write.ops.push(op.into());
-    }
-
-    fn store(&mut self, id: &str, object: RouteObject, binding: Binding) {
-        let (environment, known) = (self.resolver.environment, self.resolver.index.route(id));
-        if is_protected(&object.route) || known.is_some_and(|it| is_protected(&it.object.route)) {
-            let record = DocumentRecord {
-                document: encode(&binding).into(),
-                owners: vec![ROUTES.resource_key(environment, id)],
-                ..empty_record(id)
-            };
-            self.bytes += record.document.len();
-            self.write.ops.push(ROUTE_LOCKS.put_op(environment, record));
-            self.written_protected.set(id, Some(&object.route));
-        }
-        self.written.insert(id.to_owned(), (object, binding));
+        let mut ids = tag.map(|it| it.by_host.rivals(route)).unwrap_or_default();
+        ids.retain(|it| !self.written.contains_key(*it));
+        ids.extend(self.by_host.rivals(route));
+        let others = Vec::from_iter(
+            ids.into_iter()
+                .filter_map(|it| Some((it, self.current(it)?))),
+        );
+        Requirements::of(own, &others, first_new).denials(
+            own,
+            self.resolver.consents,
+            (cause == Cause::Stored).then_some(first_new),
+        )
     }
 }
 
-fn empty_record(id: &str) -> DocumentRecord {
+fn record(id: &str, content: &impl serde::Serialize) -> DocumentRecord {
     DocumentRecord {
         id: id.to_owned(),
         name: id.to_owned(),
+        document: encode(content).into(),
         ..DocumentRecord::default()
     }
 }

@@ -1,53 +1,57 @@
-//! What the control plane keeps about a route that names APIs, beside its object for edges.
+//! What the control plane keeps about a route, beside its object for edges.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::{Deserialize, Serialize};
-use tidegate_model::gateway::{Match, Parent, Route, RouteObject, Rule};
+use tidegate_model::gateway::{Match, Parent, Route, RouteObject, Rule, host_key, host_keys};
 use tidegate_state::ApiId;
 
-use crate::protected_routes::hosts;
+use crate::routes_by_host::hosts;
 
-/// The `api` that edges get for a suspended rule. It is never bound, while other rules of the route can keep the real name.
-pub(crate) const SUSPENDED: &str = "";
+/// The number of the matches of a suspended rule, which is later than all others.
+pub(crate) const LAST: u64 = u64::MAX;
 
-/// The order in which a route began to protect its requests, and all that its object was derived from.
+/// Since when a route has had its requests, and what its names have resolved to. It has nothing of other routes, so the limits
+/// of a route bound its size.
 ///
 /// Sequence numbers rise within a tag. A match on a host has the higher of their two numbers, so an edit of an old route is new.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct Binding {
-    /// The number of the last change of the object.
-    pub sequence: u64,
     /// The number of each of the route's [`hosts`].
     pub hosts: Vec<u64>,
-    /// The number of each match of each rule. Only those of bound rules count.
+    /// The number of each match of each rule.
     pub matches: Vec<Vec<u64>>,
     /// The deployed API of each name, whether or not it consents.
     pub apis: BTreeMap<String, Option<ApiId>>,
-    /// Whether each API that was consulted allowed a namespace.
-    pub consents: BTreeSet<(ApiId, String, bool)>,
-    /// The `sequence` of each earlier route that it overlaps.
-    pub earlier: BTreeMap<String, u64>,
-    /// The routes with an earlier rule without an API that precedes one of its rules, by ID.
-    pub plain: BTreeMap<String, EarlierPlain>,
+    /// The listeners of the parents without hosts.
+    pub listeners: Vec<ListenerHost>,
+    /// When the reservation of a deleted route ends.
+    pub reserved_until_ms: Option<u64>,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct EarlierPlain {
-    pub namespace: String,
-    /// The revision of the route's document.
-    pub revision: u64,
-    /// The overlaps that have consent. The others have suspended their rules.
-    pub allowed: Vec<PlainOverlap>,
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct ListenerHost {
+    pub gateway: String,
+    pub listener: String,
+    pub host: Option<String>,
 }
 
-/// A match without an API that already preceded a match when that became protected under `number`.
-#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) struct PlainOverlap {
-    pub number: u64,
-    pub protected: Match,
-    pub plain: Match,
+/// Why a route is bound.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Cause {
+    /// The write stores its document.
+    Stored,
+    /// An API, a listener or another route has changed.
+    Outdated,
+}
+
+/// The numbers for what is new in a route.
+#[derive(Clone, Copy)]
+pub(crate) struct Numbers {
+    pub new: u64,
+    /// For the rules that are marked as suspended.
+    pub suspended: u64,
 }
 
 /// The object of a route with its binding.
@@ -58,53 +62,85 @@ pub(crate) struct BoundRoute<'a> {
 }
 
 impl Binding {
-    /// Includes the numbers of earlier routes, so that one which is deleted and stored again gets another.
-    pub(crate) fn highest_number(&self) -> u64 {
-        self.earlier.values().copied().fold(self.sequence, u64::max)
-    }
-
-    /// Numbers the hosts and matches of `route`. Those that its `stored` version protects keep their numbers.
-    pub(crate) fn new(route: &Route, stored: Option<BoundRoute<'_>>, sequence: u64) -> Self {
-        let mut old_hosts = BTreeMap::<(&str, Option<&str>), u64>::new();
-        let mut old_matches = HashMap::<Match, u64>::new();
-        if let Some(stored) = stored.filter(|it| it.object.route.namespace == route.namespace) {
-            let numbers = stored.binding.hosts.iter().copied();
-            old_hosts.extend(hosts(&stored.object.route).into_iter().zip(numbers));
-            for rule in 0..stored.object.route.rules.len() {
-                old_matches.extend(stored.matches(rule));
-            }
-        }
-        let of_rule = |rule: &Rule| -> Vec<u64> {
-            let number = |it: &Match| old_matches.get(it).copied().unwrap_or(sequence);
-            rule.effective_matches().iter().map(number).collect()
+    /// Numbers the hosts and matches of `route`. Those that it had `before` keep their numbers.
+    pub(crate) fn number(
+        &mut self,
+        route: &Route,
+        before: Option<BoundRoute<'_>>,
+        numbers: Numbers,
+        cause: Cause,
+    ) {
+        let before = before.filter(|it| it.object.route.namespace == route.namespace);
+        let old_matches = before.map(BoundRoute::served).unwrap_or_default();
+        let old_hosts: BTreeMap<(&str, &str), u64> = before
+            .into_iter()
+            .flat_map(BoundRoute::hosts)
+            .map(|((gateway, host), number)| ((gateway, host_key(host)), number))
+            .collect();
+        // A narrower host has more precedence, so it is new unless the listener has narrowed it.
+        let depth = match cause {
+            Cause::Stored => 1,
+            Cause::Outdated => usize::MAX,
         };
-        Self {
-            sequence,
-            hosts: hosts(route)
-                .iter()
-                .map(|it| old_hosts.get(it).copied().unwrap_or(sequence))
-                .collect(),
-            matches: route.rules.iter().map(of_rule).collect(),
-            ..Self::default()
+        for (gateway, host) in hosts(route) {
+            let mut keys = host_keys(host_key(host)).take(depth);
+            let old = keys.find_map(|key| old_hosts.get(&(gateway, key)).copied());
+            self.hosts.push(old.unwrap_or(numbers.new));
+        }
+        for rule in &route.rules {
+            let new = match rule.suspended {
+                true => numbers.suspended,
+                false => numbers.new,
+            };
+            let number = |it: &Match| {
+                let old = old_matches.get(&(it.clone(), rule.api.is_some()));
+                old.copied().unwrap_or(new)
+            };
+            self.matches
+                .push(rule.effective_matches().iter().map(number).collect());
         }
     }
 }
 
-impl BoundRoute<'_> {
-    /// Returns the matches of a rule with their numbers, if the rule is bound.
-    fn matches(self, index: usize) -> Vec<(Match, u64)> {
-        let rule = api_of(self.object, index).and(self.object.route.rules.get(index));
-        let matches = rule.map(|it| it.effective_matches().into_owned());
-        let numbers = self.binding.matches.get(index).into_iter().flatten();
-        matches
-            .into_iter()
-            .flatten()
-            .zip(numbers.copied())
-            .collect()
+impl<'a> BoundRoute<'a> {
+    fn hosts(self) -> impl Iterator<Item = ((&'a str, Option<&'a str>), u64)> {
+        let numbers = self.binding.hosts.iter().copied();
+        hosts(&self.object.route).into_iter().zip(numbers)
     }
 
-    /// Splits what it protects by number.
-    pub(crate) fn parts(self) -> Vec<(u64, Route)> {
+    /// Returns the matches of a rule with their numbers.
+    fn matches(self, index: usize, rule: &Rule) -> Vec<(Match, u64)> {
+        let numbers = self.binding.matches.get(index).into_iter().flatten();
+        let matches = rule.effective_matches().into_owned();
+        matches.into_iter().zip(numbers.copied()).collect()
+    }
+
+    /// Returns the number of each match of its plain and its bound rules. The key tells whether the rule is bound.
+    fn served(self) -> HashMap<(Match, bool), u64> {
+        let mut served = HashMap::new();
+        for (index, rule) in self.object.route.rules.iter().enumerate() {
+            let is_bound = self.object.api_of(rule).is_some();
+            if is_bound || rule.api.is_none() {
+                let matches = self.matches(index, rule).into_iter();
+                served.extend(matches.map(|(one, number)| ((one, is_bound), number)));
+            }
+        }
+        served
+    }
+
+    /// Whether it protects a match on a host for which `route` names an API too.
+    pub(crate) fn is_continued_by(self, route: &Route) -> bool {
+        let is_named = |one: &Match| {
+            let mut rules = route.rules.iter();
+            rules.any(|it| it.api.is_some() && it.effective_matches().contains(one))
+        };
+        self.object.route.rules.iter().any(|rule| {
+            self.object.api_of(rule).is_some() && rule.effective_matches().iter().any(is_named)
+        }) && !hosts(&self.object.route).is_disjoint(&hosts(route))
+    }
+
+    /// Splits its requests by number.
+    pub(crate) fn parts(self) -> Vec<(u64, Part)> {
         let numbers = self
             .binding
             .matches
@@ -116,50 +152,49 @@ impl BoundRoute<'_> {
             parts.push((number, self.part(|it| it == number, |it| it <= number)));
             parts.push((number, self.part(|it| it < number, |it| it == number)));
         }
+        parts.retain(|(_, it)| !it.route.parents.is_empty() && !it.positions.is_empty());
         parts
     }
 
-    /// Returns what it has protected since before `number`.
-    pub(crate) fn before(self, number: u64) -> Route {
-        self.part(|it| it < number, |it| it < number)
+    /// Whether a rule has requests from before `number`.
+    pub(crate) fn is_older(self, rule: usize, number: u64) -> bool {
+        let has_older = |numbers: &Vec<u64>| numbers.iter().any(|it| *it < number);
+        has_older(&self.binding.hosts) && self.binding.matches.get(rule).is_some_and(has_older)
     }
 
-    /// Rules keep their positions. One that is not in the part has no `api`.
-    fn part(self, has_host: impl Fn(u64) -> bool, has_match: impl Fn(u64) -> bool) -> Route {
-        let route = &self.object.route;
-        let numbered = hosts(route)
-            .into_iter()
-            .zip(self.binding.hosts.iter().copied());
-        let parents = numbered
-            .filter(|it| has_host(it.1))
-            .map(|((gateway, host), _)| Parent {
+    fn part(self, has_host: impl Fn(u64) -> bool, has_match: impl Fn(u64) -> bool) -> Part {
+        let mut part = Part::default();
+        for ((gateway, host), _) in self.hosts().filter(|it| has_host(it.1)) {
+            part.route.parents.push(Parent {
                 gateway: gateway.to_owned(),
                 listener: String::new(),
                 hosts: Vec::from_iter(host.map(str::to_owned)),
             });
-        let rules = route.rules.iter().enumerate().map(|(index, rule)| {
-            let selected = self.matches(index).into_iter().filter(|it| has_match(it.1));
-            let matches = Vec::from_iter(selected.map(|it| it.0));
-            Rule {
-                api: rule.api.as_ref().filter(|_| !matches.is_empty()).cloned(),
-                matches,
-                ..Rule::default()
-            }
-        });
-        Route {
-            parents: parents.collect(),
-            rank: route.rank.clone(),
-            rules: rules.collect(),
-            ..Route::default()
         }
+        for (index, rule) in self.object.route.rules.iter().enumerate() {
+            let selected = self
+                .matches(index, rule)
+                .into_iter()
+                .filter(|it| has_match(it.1));
+            let matches = Vec::from_iter(selected.map(|it| it.0));
+            if !matches.is_empty() {
+                part.positions.push(index);
+                part.route.rules.push(Rule {
+                    api: rule.api.clone(),
+                    suspended: rule.suspended,
+                    matches,
+                    ..Rule::default()
+                });
+            }
+        }
+        part
     }
 }
 
-/// Returns the ID of the API that a rule is bound to.
-pub(crate) fn api_of(object: &RouteObject, rule: usize) -> Option<&ApiId> {
-    object.apis.get(object.route.rules.get(rule)?.api.as_ref()?)
-}
-
-pub(crate) fn is_suspended(rule: &Rule) -> bool {
-    rule.api.as_deref() == Some(SUSPENDED)
+/// Some hosts and matches of a route. It has no rank, because an edit can change that without becoming new.
+#[derive(Default)]
+pub(crate) struct Part {
+    pub route: Route,
+    /// The position of each rule in the whole route.
+    pub positions: Vec<usize>,
 }

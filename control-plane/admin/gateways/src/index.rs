@@ -16,8 +16,9 @@ use tidegate_state::{
 };
 
 use crate::{
-    binding::{Binding, BoundRoute, api_of},
-    protected_routes::{ProtectedRoutes, is_protected},
+    binding::{Binding, BoundRoute, LAST, ListenerHost},
+    protection::Requirements,
+    routes_by_host::{RoutesByHost, is_protected},
     stored::{GATEWAYS, ROUTE_LOCKS, ROUTES, object, tag_of},
 };
 
@@ -27,6 +28,8 @@ pub(crate) struct RoutingIndex {
     pub tags: BTreeMap<String, TagIndex>,
     /// The IDs of the routes that have each reference.
     pub references: InvertedIndex<Reference>,
+    /// The IDs of the routes that have taken their host from each listener.
+    pub listeners: InvertedIndex<ListenerHost>,
 }
 
 /// The `api` of a rule, and the ID that it has resolved to.
@@ -39,12 +42,16 @@ pub(crate) struct Reference {
 #[derive(Clone, Default)]
 pub(crate) struct TagIndex {
     pub gateways: BTreeMap<String, GatewayEntry>,
+    /// Includes the reservations of deleted routes.
     pub routes: BTreeMap<String, RouteEntry>,
-    protected: ProtectedRoutes,
+    pub by_host: RoutesByHost,
+    /// The IDs of the reservations of each namespace.
+    pub reservations: InvertedIndex<String>,
 }
 
 #[derive(Clone)]
 pub(crate) struct Version {
+    /// 0 for a reservation.
     pub document_revision: u64,
     pub object_revision: u64,
     pub object_hash: Bytes,
@@ -53,8 +60,15 @@ pub(crate) struct Version {
 #[derive(Clone)]
 pub(crate) struct GatewayEntry {
     pub version: Version,
-    /// The host of each listener, by name.
-    pub listeners: BTreeMap<String, Option<String>>,
+    pub listeners: Listeners,
+}
+
+/// The host of each listener, by name.
+pub(crate) type Listeners = BTreeMap<String, Option<String>>;
+
+pub(crate) fn listeners(gateway: Gateway) -> Listeners {
+    let listeners = gateway.ports.into_iter().flat_map(|port| port.listeners);
+    listeners.map(|it| (it.name, it.host)).collect()
 }
 
 #[derive(Clone)]
@@ -63,8 +77,9 @@ pub(crate) struct RouteEntry {
     /// Its rules are [summaries](summarize).
     pub object: Arc<RouteObject>,
     pub binding: Arc<Binding>,
-    /// Computed when status first needs them, and dropped when a protected route that overlaps this one changes.
+    /// Both are computed on first use, and dropped when a rival that overlaps this route changes.
     conflicts: OnceLock<BTreeSet<Conflict>>,
+    requirements: OnceLock<Requirements>,
 }
 
 /// A rule that precedes a protected rule of another namespace. The consent of that rule's API is not considered.
@@ -78,6 +93,14 @@ pub(crate) struct Conflict {
 impl RoutingIndex {
     pub(crate) fn route(&self, id: &str) -> Option<&RouteEntry> {
         self.tags.get(tag_of(id))?.routes.get(id)
+    }
+
+    /// Returns the route or reservation of the same namespace that a new route continues under another name.
+    pub(crate) fn predecessor(&self, route: &Route) -> Option<BoundRoute<'_>> {
+        let tag = self.tags.get(&route.tag).filter(|_| is_protected(route))?;
+        let ids = tag.by_host.own_protected(route).into_iter();
+        ids.filter_map(|id| tag.routes.get(id).map(RouteEntry::bound))
+            .find(|it| it.is_continued_by(route))
     }
 }
 
@@ -109,9 +132,7 @@ impl DerivedIndex for RoutingIndex {
         let tag = self.tags.entry(tag_of(id).to_owned()).or_default();
         tag.gateways.remove(id);
         if let Some(version) = Version::read(state, environment, GATEWAYS, id)? {
-            let gateway: Gateway = object(state, &version.object_hash)?;
-            let listeners = gateway.ports.into_iter().flat_map(|port| port.listeners);
-            let listeners = listeners.map(|it| (it.name, it.host)).collect();
+            let listeners = listeners(object(state, &version.object_hash)?);
             tag.gateways
                 .insert(id.to_owned(), GatewayEntry { version, listeners });
         }
@@ -121,6 +142,13 @@ impl DerivedIndex for RoutingIndex {
             .transpose()?;
         self.references
             .set(id, route.iter().flat_map(RouteEntry::references));
+        self.listeners.set(
+            id,
+            route
+                .iter()
+                .filter(|it| !it.object.reserved)
+                .flat_map(|it| it.binding.listeners.clone()),
+        );
         tag.set_route(id, route);
         if tag.gateways.is_empty() && tag.routes.is_empty() {
             self.tags.remove(tag_of(id));
@@ -130,44 +158,58 @@ impl DerivedIndex for RoutingIndex {
 }
 
 impl TagIndex {
+    /// Returns the number of its routes, without reservations.
+    pub(crate) fn route_count(&self) -> usize {
+        let reserved: usize = self.reservations.by_key().values().map(BTreeSet::len).sum();
+        self.routes.len() - reserved
+    }
+
     fn set_route(&mut self, id: &str, entry: Option<RouteEntry>) {
         let before = self.routes.remove(id);
-        let changed = before.iter().chain(&entry).map(|it| &it.object.route);
-        for protected in changed.filter(|route| is_protected(route)) {
-            for other in self.routes.values_mut() {
-                let route = &other.object.route;
-                if other.conflicts.get().is_some()
-                    && route.namespace != protected.namespace
-                    && !overlaps(route, protected).is_empty()
+        let reserved = entry.as_ref().filter(|it| it.object.reserved);
+        self.reservations
+            .set(id, reserved.map(|it| it.object.route.namespace.clone()));
+        for changed in before.iter().chain(&entry).map(|it| &it.object.route) {
+            for rival in self.by_host.rivals(changed) {
+                if let Some(other) = self.routes.get_mut(rival)
+                    && (other.conflicts.get().is_some() || other.requirements.get().is_some())
+                    && !(overlaps(&other.object.route, changed).is_empty()
+                        && overlaps(changed, &other.object.route).is_empty())
                 {
                     other.conflicts = OnceLock::new();
+                    other.requirements = OnceLock::new();
                 }
             }
         }
-        self.protected
+        self.by_host
             .set(id, entry.as_ref().map(|it| &it.object.route));
         self.routes
             .extend(entry.map(|entry| (id.to_owned(), entry)));
     }
 
-    /// Returns the protected routes of other namespaces that share a gateway and a host with `route`, with their IDs.
-    pub(crate) fn foreign_protected(&self, route: &Route) -> Vec<(&str, BoundRoute<'_>)> {
-        let ids = self.protected.sharing_hosts(route).into_iter();
-        ids.filter_map(|id| Some((id.as_str(), self.routes.get(id)?.bound())))
-            .filter(|(_, other)| other.object.route.namespace != route.namespace)
+    fn rivals(&self, route: &Route) -> Vec<(&str, BoundRoute<'_>)> {
+        let ids = self.by_host.rivals(route).into_iter();
+        ids.filter_map(|id| Some((id, self.routes.get(id)?.bound())))
             .collect()
+    }
+
+    /// Returns the consents that one of its routes needs.
+    pub(crate) fn requirements<'a>(&self, entry: &'a RouteEntry) -> &'a Requirements {
+        entry.requirements.get_or_init(|| {
+            Requirements::of(entry.bound(), &self.rivals(&entry.object.route), LAST)
+        })
     }
 
     /// Returns the conflicts of one of its routes.
     pub(crate) fn conflicts<'a>(&self, entry: &'a RouteEntry) -> &'a BTreeSet<Conflict> {
         entry.conflicts.get_or_init(|| {
             let (route, mut conflicts) = (&entry.object.route, BTreeSet::new());
-            for (_, BoundRoute { object: other, .. }) in self.foreign_protected(route) {
+            for (_, BoundRoute { object: other, .. }) in self.rivals(route) {
                 let found = overlaps(route, &other.route).into_iter();
                 conflicts.extend(found.filter(|it| it.precedes).map(|it| Conflict {
                     rule: it.rule,
                     protected_namespace: other.route.namespace.clone(),
-                    protected_api: api_of(other, it.protected_rule).cloned(),
+                    protected_api: other.api_of(&other.route.rules[it.protected_rule]).cloned(),
                 }));
             }
             conflicts
@@ -185,8 +227,9 @@ impl Version {
         let Some(live) = query::live(state, environment, documents.kind, id)? else {
             return Ok(None);
         };
-        Ok(documents.get(state, environment, id)?.map(|document| Self {
-            document_revision: document.revision,
+        let document = documents.get(state, environment, id)?;
+        Ok(Some(Self {
+            document_revision: document.map_or(0, |it| it.revision),
             object_revision: live.revision,
             object_hash: live.value.object_hash,
         }))
@@ -211,6 +254,7 @@ impl RouteEntry {
             object: Arc::new(published),
             binding: Arc::new(binding),
             conflicts: OnceLock::new(),
+            requirements: OnceLock::new(),
         })
     }
 
@@ -219,6 +263,12 @@ impl RouteEntry {
             name: name.clone(),
             id: id.clone(),
         })
+    }
+
+    pub(crate) fn has_expired(&self, now_ms: u64) -> bool {
+        self.binding
+            .reserved_until_ms
+            .is_some_and(|it| it <= now_ms)
     }
 
     pub(crate) fn bound(&self) -> BoundRoute<'_> {
@@ -235,6 +285,7 @@ fn summarize(rule: &Rule) -> Rule {
         name: rule.name.clone(),
         matches: rule.matches.clone(),
         api: rule.api.clone(),
+        suspended: rule.suspended,
         invalid: rule.invalid.clone().or_else(|| backend_fault(rule)),
         ..Rule::default()
     }

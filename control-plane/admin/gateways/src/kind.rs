@@ -23,6 +23,7 @@ use crate::{
     keys, notices, rights,
     status::resource_status,
     stored::{GATEWAYS, tag_of},
+    view,
 };
 
 /// The hooks of `Gateway` or of `Route`.
@@ -75,6 +76,21 @@ impl PlainHooks for RoutingKind {
         Ok(())
     }
 
+    /// Approximates the result of one write: a route follows those whose consent it needs, or that hold it back.
+    fn order(&self, document: &Value) -> Vec<u64> {
+        let (Self::Route, Ok(route)) = (self, Route::read(document)) else {
+            return Vec::new();
+        };
+        let protected = route.rules.iter().filter(|it| it.api.is_some());
+        let matches = protected.flat_map(|it| it.effective_matches().into_owned());
+        let shortest_path = matches.map(|it| it.path.literal_start().len() as u64).min();
+        vec![
+            u64::from(route.rules.iter().any(|it| it.suspended)),
+            route.rank.created_ms,
+            shortest_path.unwrap_or(u64::MAX),
+        ]
+    }
+
     fn notices(
         &self,
         _state: &dyn StateReader,
@@ -91,9 +107,14 @@ impl PlainHooks for RoutingKind {
         viewer: Viewer<'_>,
         record: &DocumentRecord,
     ) -> Result<Option<String>, AdminError> {
-        let is_readable =
-            rights::may_read(viewer.principal, viewer.environment, tag_of(&record.id))?;
-        Ok(is_readable.then(|| String::from_utf8_lossy(&record.document).into_owned()))
+        if !rights::may_read(viewer.principal, viewer.environment, tag_of(&record.id))? {
+            return Ok(None);
+        }
+        let changed = match self {
+            Self::Gateway => None,
+            Self::Route => view::current_route(viewer, record)?,
+        };
+        Ok(changed.or_else(|| Some(String::from_utf8_lossy(&record.document).into_owned())))
     }
 
     fn status_edges(&self) -> Option<fn(&PeerEdge) -> bool> {

@@ -1,45 +1,52 @@
 //! Updates the bindings that a write has left: those of too many routes, of a route that was stored at the same time as its API,
-//! and of routes that overlap a changed one.
+//! and of routes that overlap a changed one. It also ends reservations.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, Store, WriteCall, paging};
 use tidegate_state::{StateReader, derived::DerivedIndex as _, query};
+use tidegate_telemetry::clock::now_ms;
 use tokio::time::sleep;
 
-use crate::{binder::Binder, index::RoutingIndex, references::Resolver};
+use crate::{binder::Binder, consents::Consents, index::RoutingIndex, references::Resolver};
 
 const ACTOR: &str = "routes";
 const INTERVAL: Duration = Duration::from_secs(1);
+/// How often reservations are checked while nothing is written.
+const EXPIRY_INTERVAL_MS: u64 = 60_000;
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Keeps the references of all routes up to date, while this node leads.
 pub async fn follow_apis(store: Store) {
-    let mut checked = 0;
+    let mut checked = (0, 0);
     loop {
         sleep(INTERVAL).await;
-        let revision = store.local_revision();
-        if revision == checked || !store.consensus().status().is_leader {
+        let current = (store.local_revision(), now_ms() / EXPIRY_INTERVAL_MS);
+        if current == checked || !store.consensus().status().is_leader {
             continue;
         }
         match update_all(&store).await {
-            Ok(()) => checked = revision,
+            Ok(()) => checked = current,
             Err(error) => tracing::warn!(?error, "cannot update the APIs of routes; trying again"),
         }
     }
 }
 
 async fn update_all(store: &Store) -> Result<(), AdminError> {
-    let is_current = |state: &dyn StateReader| update_references(state).map(|it| it.ops.is_empty());
+    let update = |state: &dyn StateReader| update_references(state, now_ms());
+    let is_current = move |state: &dyn StateReader| update(state).map(|it| it.ops.is_empty());
     while !store.read_unbounded(is_current).await? {
         let call = WriteCall::once(Call::internal(ACTOR, WRITE_TIMEOUT));
-        store.write(&call, update_references).await?;
+        store.write(&call, update).await?;
     }
     Ok(())
 }
 
 /// Prepares the next write that publishes routes with outdated references. It is empty if there are none.
-pub fn update_references(state: &dyn StateReader) -> Result<PreparedWrite, AdminError> {
+pub fn update_references(
+    state: &dyn StateReader,
+    now_ms: u64,
+) -> Result<PreparedWrite, AdminError> {
     let mut environments = Vec::new();
     paging::for_each(
         |after| query::environments(state, after, query::PAGE_MAX),
@@ -47,16 +54,24 @@ pub fn update_references(state: &dyn StateReader) -> Result<PreparedWrite, Admin
     )?;
     for environment in &environments {
         let index = RoutingIndex::of(state, environment)?;
+        if index.tags.is_empty() {
+            continue;
+        }
+        let consents = Consents::of(state, environment)?;
         let resolver = Resolver {
             state,
+            consents: &consents,
             environment,
             index: &index,
+            gateways: &BTreeMap::new(),
+            now_ms,
         };
-        let outdated = resolver.outdated(|_| true)?;
+        let mut outdated = resolver.with_outdated_apis(|_| true)?;
+        outdated.extend(resolver.with_outdated_hosts());
         if !outdated.is_empty() {
-            let mut binder = Binder::new(resolver, &BTreeSet::new());
+            let mut binder = Binder::new(resolver);
             binder.republish(outdated)?;
-            return binder.finish();
+            return Ok(binder.finish());
         }
     }
     Ok(PreparedWrite::default())

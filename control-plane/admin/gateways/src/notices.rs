@@ -49,11 +49,11 @@ pub(crate) fn report_renames(write: &mut PendingWrite<'_>) -> Result<(), AdminEr
         if index.references.by_key().contains_key(&reference) {
             // The owner of an API may have no right to see which routes these are.
             let message = format!(
-                "the routes that name {:?} keep this API, but show and export that name, which another API can now take",
+                "the routes that name {:?} keep this API, but their manifests have a name that another API can now take",
                 reference.name
             );
             let notice = Notice::new(NoticeCode::ReferencesStale, "name", message)
-                .with_remedy("Change `api` in those routes to the new name.");
+                .with_remedy("Change `api` in those manifests to the new name.");
             write.notices.add(Kind::Api, id.as_str(), notice);
         }
     }

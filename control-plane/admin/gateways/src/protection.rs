@@ -1,138 +1,164 @@
-//! Keeps a rule with an API from taking the requests that a rule of another namespace protects. The first that is bound wins.
+//! The consents that a rule with an API needs where it overlaps a rule of another namespace.
 //!
-//! Later rules that are not bound need no check here: edges hold them back for each request.
+//! Rules without an API need no check here: edges hold them back for each request.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use tidegate_model::gateway::{Overlap, Route, RouteObject, overlaps};
-use tidegate_state::ApiId;
-
-use crate::{
-    binding::{Binding, BoundRoute, api_of},
-    consents::Consents,
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
 };
 
-/// Checks one route, and records in its binding what the result depends on.
-pub(crate) struct Protection<'a> {
-    pub consents: &'a Consents,
-    pub binding: &'a mut Binding,
+use tidegate_model::gateway::{Route, overlaps};
+use tidegate_state::ApiId;
+
+use crate::{binding::BoundRoute, consents::Consents};
+
+/// A consent without which a rule cannot be bound.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Requirement {
+    rule: usize,
+    /// Whether the rule begins to protect these requests.
+    is_new: bool,
+    grantor: Grantor,
+    api: ApiId,
+    other_api: Option<ApiId>,
+    other_namespace: String,
 }
+
+/// The API that must allow the namespace of the opposite rule.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Grantor {
+    OtherApi,
+    OwnApi,
+}
+
+/// The requirements of one route, each with the ID of a route that causes it.
+#[derive(Clone)]
+pub(crate) struct Requirements(BTreeMap<Requirement, String>);
 
 /// The rules that cannot be bound, by position.
 #[derive(Default)]
 pub(crate) struct Denials {
     pub rules: BTreeSet<usize>,
-    /// The reason, for those whose denied requests are new.
-    pub new: BTreeMap<usize, String>,
+    /// The other route and the reason, for those whose denied requests are new.
+    pub new: BTreeMap<usize, (String, String)>,
 }
 
-impl Denials {
-    fn add_new(&mut self, rule: usize, other: &str, cause: &str) {
-        let reason = format!("may match requests that the route {other:?} protects, {cause}");
-        self.rules.insert(rule);
-        self.new.insert(rule, reason);
-    }
-}
-
-impl Protection<'_> {
-    /// Returns whether an API allows the namespace of `route`.
-    pub(crate) fn allows(&mut self, api: &ApiId, route: &Route) -> bool {
-        let allows = self
-            .consents
-            .find(api, &route.tag, &route.namespace)
-            .is_some();
-        self.binding
-            .consents
-            .insert((api.clone(), route.namespace.clone(), allows));
-        allows
-    }
-
-    /// Compares each part of a route with what the routes of other namespaces protected before it.
-    pub(crate) fn check(
-        &mut self,
-        object: &RouteObject,
+impl Requirements {
+    /// Compares a route with those of other namespaces. Its requests are new from the number `first_new` on.
+    pub(crate) fn of(
+        own: BoundRoute<'_>,
         others: &[(&str, BoundRoute<'_>)],
-    ) -> Denials {
-        let (binding, mut denials) = (&*self.binding, Denials::default());
-        let bound = BoundRoute { object, binding };
-        let (parts, old) = (bound.parts(), bound.before(binding.sequence));
-        // The rules that depend on the consent of an API, for their old and for their new requests.
-        let (mut old_needs, mut new_needs) = (BTreeSet::new(), BTreeMap::new());
+        first_new: u64,
+    ) -> Self {
+        let (parts, mut found) = (LazyCell::new(|| own.parts()), BTreeMap::new());
         for &(id, other) in others {
-            if overlaps(&object.route, &other.object.route).is_empty() {
+            if overlaps(&other.object.route, &own.object.route).is_empty() {
                 continue;
             }
-            for (number, part) in &parts {
-                let is_new = *number == self.binding.sequence;
-                for overlap in overlaps_of_bound(&other.before(*number), part) {
-                    self.binding
-                        .earlier
-                        .insert(id.to_owned(), other.binding.sequence);
-                    let rule = overlap.protected_rule;
-                    let need = (rule, api_of(other.object, overlap.rule));
-                    match self.denial(other.object, object, overlap, is_new) {
-                        Some(cause) if is_new => denials.add_new(rule, id, &cause),
-                        Some(_) => {
-                            denials.rules.insert(rule);
+            for (other_number, theirs) in other.parts() {
+                for (number, ours) in parts.iter().filter(|it| it.0 >= other_number) {
+                    let is_new = *number >= first_new;
+                    let mut require = |grantor: Grantor, rule: usize, other_rule: usize| {
+                        let other_rule = &theirs.route.rules[other_rule];
+                        let other_api = other.object.api_of(other_rule);
+                        if let Some(name) = &ours.route.rules[rule].api
+                            && let Some(api) = own.object.apis.get(name)
+                            && (other_api.is_some() || other_rule.api.is_none())
+                        {
+                            let requirement = Requirement {
+                                rule: ours.positions[rule],
+                                is_new,
+                                grantor,
+                                api: api.clone(),
+                                other_api: other_api.cloned(),
+                                other_namespace: other.object.route.namespace.clone(),
+                            };
+                            found.entry(requirement).or_insert_with(|| id.to_owned());
                         }
-                        None if is_new => {
-                            new_needs.insert(need, id);
+                    };
+                    if *number == other_number {
+                        // Neither is earlier, so the one that would get the requests needs consent.
+                        let common = overlaps(&ours.route, &theirs.route);
+                        for it in common.iter().filter(|it| it.precedes) {
+                            require(Grantor::OtherApi, it.rule, it.protected_rule);
                         }
-                        None => {
-                            old_needs.insert(need);
+                        continue;
+                    }
+                    for it in overlaps(&theirs.route, &ours.route) {
+                        let is_plain = theirs.route.rules[it.rule].api.is_none();
+                        if !is_plain {
+                            require(Grantor::OtherApi, it.protected_rule, it.rule);
+                        }
+                        // Without this consent, edges would take the requests of a plain rule. An earlier API could allow
+                        // every namespace just to get the requests of later rules, with their keys.
+                        if it.precedes && (is_plain || is_new) {
+                            require(Grantor::OwnApi, it.protected_rule, it.rule);
                         }
                     }
                 }
             }
         }
-        // A rule is suspended as a whole, so an extension must not give another API a say in its older requests.
-        for ((rule, api), id) in new_needs {
-            let is_extended =
-                !old.parents.is_empty() && old.rules.get(rule).is_some_and(|it| it.api.is_some());
-            if is_extended && api != api_of(object, rule) && !old_needs.contains(&(rule, api)) {
-                let cause = "whose API could then suspend the whole rule: put the new host or match in another route";
-                denials.add_new(rule, id, cause);
+        Self(found)
+    }
+
+    /// Returns the rules of `own` that lack a consent. If a caller has edited it, `edit` is the first number of that write.
+    pub(crate) fn denials(
+        &self,
+        own: BoundRoute<'_>,
+        consents: &Consents,
+        edit: Option<u64>,
+    ) -> Denials {
+        let (route, mut denials) = (&own.object.route, Denials::default());
+        for (requirement, other) in &self.0 {
+            // A rule protects nothing once its API denies its own namespace.
+            if let Some(api) = &requirement.other_api
+                && consents
+                    .find(api, &route.tag, &requirement.other_namespace)
+                    .is_none()
+            {
+                continue;
+            }
+            let rule = requirement.rule;
+            let reason = requirement.refusal(route, consents).or_else(|| {
+                // A rule is suspended as a whole, so an extension must not give another API a say in its older requests.
+                let reason = "whose API could then suspend the whole rule: put the new host or match in another route";
+                (own.is_older(rule, edit?) && self.adds_grantor(requirement)).then(|| reason.to_owned())
+            });
+            if let Some(reason) = reason {
+                denials.rules.insert(rule);
+                if requirement.is_new {
+                    denials.new.entry(rule).or_insert((other.clone(), reason));
+                }
             }
         }
         denials
     }
 
-    /// Returns why the rule of `later` in an overlap cannot be bound.
-    fn denial(
-        &mut self,
-        earlier: &RouteObject,
-        later: &RouteObject,
-        overlap: Overlap,
-        is_new: bool,
-    ) -> Option<String> {
-        let first = api_of(earlier, overlap.rule)?;
-        let second = api_of(later, overlap.protected_rule)?;
-        if !self.allows(first, &earlier.route) {
-            return None;
-        }
-        if !self.allows(first, &later.route) {
-            return Some(format!(
-                "whose API does not allow the namespace {:?}: use another host or path, or ask for that API's consent",
-                later.route.namespace
-            ));
-        }
-        // The first API could allow every namespace just to get the requests of later rules, with their keys.
-        (is_new && overlap.precedes && !self.allows(second, &earlier.route)).then(|| {
-            format!(
-                "which has precedence: use another host or path, or allow the namespace {:?} in this rule's API",
-                earlier.route.namespace
-            )
-        })
+    /// Whether only the new requests of a rule depend on that other API.
+    fn adds_grantor(&self, new: &Requirement) -> bool {
+        new.is_new
+            && new.grantor == Grantor::OtherApi
+            && new.other_api.as_ref() != Some(&new.api)
+            && !self
+                .0
+                .keys()
+                .any(|it| !it.is_new && it.rule == new.rule && it.other_api == new.other_api)
     }
 }
 
-fn overlaps_of_bound(earlier: &Route, later: &Route) -> Vec<Overlap> {
-    let mut found = overlaps(earlier, later);
-    found.retain(|it| {
-        earlier
-            .rules
-            .get(it.rule)
-            .is_some_and(|rule| rule.api.is_some())
-    });
-    found
+impl Requirement {
+    /// Describes the other route, if the consent is missing.
+    fn refusal(&self, route: &Route, consents: &Consents) -> Option<String> {
+        let denies =
+            |api: &ApiId, namespace: &str| consents.find(api, &route.tag, namespace).is_none();
+        let (own, other) = (&route.namespace, &self.other_namespace);
+        match self.grantor {
+            Grantor::OtherApi => denies(self.other_api.as_ref()?, own).then(|| {
+                format!("whose API does not allow the namespace {own:?}: use another host or path, or ask for that API's consent")
+            }),
+            Grantor::OwnApi => denies(&self.api, other).then(|| {
+                format!("which is earlier and has precedence: use another host or path, or allow the namespace {other:?} in this rule's API")
+            }),
+        }
+    }
 }

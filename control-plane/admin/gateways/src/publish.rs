@@ -4,21 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_access::decode;
 use tidegate_control_admin_core::{AdminError, PendingWrite, PreparedWrite, WriteRule, dry_run};
-use tidegate_model::{ErrorCode, gateway::Gateway};
+use tidegate_model::{
+    ErrorCode,
+    gateway::{GATEWAYS_PER_TAG, Gateway, ROUTES_PER_TAG},
+};
 use tidegate_state::{
     DocumentRecord, EnvironmentId, Op, StateReader, derived::DerivedIndex as _, query,
 };
 
 use crate::{
     binder::Binder,
-    index::{Reference, RoutingIndex, TagIndex},
+    binding::Cause,
+    consents::Consents,
+    index::{Reference, RoutingIndex, TagIndex, listeners},
     keyless_ids, notices,
     references::Resolver,
     stored::{GATEWAYS, ROUTES, publish_op, tag_of},
 };
-
-const GATEWAYS_PER_TAG: usize = 1_000;
-const ROUTES_PER_TAG: usize = 20_000;
 
 /// The write rule that checks gateways and routes against each other, and sends them to the edges.
 pub struct PublishRoutes;
@@ -33,9 +35,12 @@ impl WriteRule for PublishRoutes {
         let (state, prepared) = (write.state, &*write.prepared);
         keyless_ids::check(state, prepared)?;
         for (environment, changes) in Changes::of(state, &prepared.ops)? {
-            write
-                .records
-                .append(changes.publish(state, environment, prepared)?);
+            write.records.append(changes.publish(
+                state,
+                environment,
+                prepared,
+                write.txn.time_ms,
+            )?);
         }
         Ok(())
     }
@@ -108,55 +113,75 @@ impl<'a> Changes<'a> {
         self.apis.contains(id.unwrap_or(reference.name.as_str()))
     }
 
+    fn check_counts(&self, index: &RoutingIndex) -> Result<(), AdminError> {
+        let gateways = |tag: &TagIndex, id: &str| {
+            (!tag.gateways.contains_key(id)).then_some(tag.gateways.len())
+        };
+        let routes = |tag: &TagIndex, id: &str| {
+            let is_new = tag.routes.get(id).is_none_or(|it| it.object.reserved);
+            is_new.then(|| tag.route_count())
+        };
+        self.gateways
+            .check_count(index, gateways, GATEWAYS_PER_TAG, "gateways")?;
+        self.routes
+            .check_count(index, routes, ROUTES_PER_TAG, "routes")
+    }
+
     fn publish(
         &self,
         state: &dyn StateReader,
         environment: &EnvironmentId,
         prepared: &PreparedWrite,
+        now_ms: u64,
     ) -> Result<PreparedWrite, AdminError> {
         let index = RoutingIndex::of(state, environment)?;
-        self.gateways
-            .check_count(&index, |it| &it.gateways, GATEWAYS_PER_TAG, "gateways")?;
-        self.routes
-            .check_count(&index, |it| &it.routes, ROUTES_PER_TAG, "routes")?;
-        let mut write = PreparedWrite::default();
+        self.check_counts(&index)?;
+        let (mut write, mut gateways) = (PreparedWrite::default(), BTreeMap::new());
         for record in &self.gateways.stored {
             let gateway = Gateway::read(&decode(record)?).map_err(AdminError::Invalid)?;
             write
                 .ops
                 .push(publish_op(environment, GATEWAYS.kind, &record.id, &gateway).into());
+            gateways.insert(record.id.clone(), listeners(gateway));
         }
+        let mut references = index.references.by_key().keys();
+        let has_routes = !self.routes.stored.is_empty() || !self.routes.deleted.is_empty();
+        let has_apis =
+            !self.apis.is_empty() && (has_routes || references.any(|it| self.concerns(it)));
+        if !has_routes && !has_apis && gateways.is_empty() {
+            return Ok(write);
+        }
+        let after = has_apis
+            .then(|| dry_run::after(state, prepared))
+            .transpose()?;
+        let state: &dyn StateReader = match &after {
+            Some(after) => after,
+            None => state,
+        };
+        let consents = Consents::of(state, environment)?;
         let resolver = Resolver {
             state,
+            consents: &consents,
             environment,
             index: &index,
+            gateways: &gateways,
+            now_ms,
         };
-        let mut references = index.references.by_key().keys();
-        if self.apis.is_empty() {
-            write.append(self.publish_routes(resolver, BTreeSet::new())?);
-        } else if !self.routes.stored.is_empty() || references.any(|it| self.concerns(it)) {
-            let after = dry_run::after(state, prepared)?;
-            let resolver = Resolver {
-                state: &after,
-                ..resolver
-            };
-            let outdated = resolver.outdated(|it| self.concerns(it))?;
-            write.append(self.publish_routes(resolver, outdated)?);
+        let mut outdated = BTreeSet::new();
+        if has_apis {
+            outdated.extend(resolver.with_outdated_apis(|it| self.concerns(it))?);
         }
-        Ok(write)
-    }
-
-    fn publish_routes(
-        &self,
-        resolver: Resolver<'_>,
-        outdated: BTreeSet<&str>,
-    ) -> Result<PreparedWrite, AdminError> {
-        let mut binder = Binder::new(resolver, &self.routes.deleted);
-        for record in &self.routes.stored {
-            binder.admit(record)?;
+        if !gateways.is_empty() {
+            outdated.extend(resolver.with_outdated_hosts());
         }
+        let mut binder = Binder::new(resolver);
+        for id in &self.routes.deleted {
+            binder.reserve(id)?;
+        }
+        binder.bind(&self.routes.stored, Cause::Stored)?;
         binder.republish(outdated)?;
-        binder.finish()
+        write.append(binder.finish());
+        Ok(write)
     }
 }
 
@@ -165,21 +190,20 @@ impl DocumentChanges<'_> {
         self.stored.iter().map(|record| record.id.as_str())
     }
 
-    /// Fails if the write adds to a tag, and leaves it with more than `limit` of these `entries`.
-    fn check_count<T>(
+    /// Fails if the write adds to a tag, and leaves it with more than `limit`. `count_if_new` counts what a tag has, unless that
+    /// includes the ID.
+    fn check_count(
         &self,
         index: &RoutingIndex,
-        entries: impl Fn(&TagIndex) -> &BTreeMap<String, T>,
+        count_if_new: impl Fn(&TagIndex, &str) -> Option<usize>,
         limit: usize,
         plural: &str,
     ) -> Result<(), AdminError> {
         let mut counts = BTreeMap::<&str, usize>::new();
         for id in self.stored_ids() {
-            let known = index.tags.get(tag_of(id)).map(&entries);
-            if known.is_none_or(|known| !known.contains_key(id)) {
-                *counts
-                    .entry(tag_of(id))
-                    .or_insert(known.map_or(0, BTreeMap::len)) += 1;
+            let tag = index.tags.get(tag_of(id));
+            if let Some(count) = tag.map_or(Some(0), |it| count_if_new(it, id)) {
+                *counts.entry(tag_of(id)).or_insert(count) += 1;
             }
         }
         for (tag, count) in counts {

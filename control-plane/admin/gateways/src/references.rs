@@ -1,29 +1,74 @@
-//! Resolves the APIs that rules name.
+//! Resolves the APIs and listeners that routes name, and finds the routes for which the result has changed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_admin_core::{AdminError, lookup};
-use tidegate_state::{ApiId, EnvironmentId, StateReader, derived::DerivedIndex as _, query};
+use tidegate_model::gateway::{Route, RouteObject};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 
 use crate::{
-    binding::Binding,
+    binding::{Binding, ListenerHost},
     consents::Consents,
-    index::{Reference, RoutingIndex},
+    index::{Listeners, Reference, RouteEntry, RoutingIndex},
     stored::tag_of,
 };
 
 #[derive(Clone, Copy)]
 pub(crate) struct Resolver<'a> {
-    /// Has the APIs as the write leaves them.
+    /// Has the APIs as the write leaves them, and so has `consents`.
     pub state: &'a dyn StateReader,
+    pub consents: &'a Consents,
     pub environment: &'a EnvironmentId,
-    /// Has the routes as they are before the write.
+    /// Has the gateways and routes as they are before the write.
     pub index: &'a RoutingIndex,
+    /// The gateways that the write stores.
+    pub gateways: &'a BTreeMap<String, Listeners>,
+    pub now_ms: u64,
 }
 
 impl<'a> Resolver<'a> {
-    /// A reference keeps its API through a rename, so that another team cannot take the requests along with the old name.
+    /// Returns the object of a route, and its binding without numbers. A parent without hosts gets the host of its listener,
+    /// so that edges serve exactly the hosts that were checked.
     pub(crate) fn resolve(
+        self,
+        mut route: Route,
+        known: &Binding,
+    ) -> Result<(RouteObject, Binding), AdminError> {
+        let (mut binding, mut apis) = (Binding::default(), BTreeMap::new());
+        for parent in route.parents.iter_mut().filter(|it| it.hosts.is_empty()) {
+            let (gateway, listener) = (parent.gateway.clone(), parent.listener.clone());
+            let host = self.host(&gateway, &listener).or_else(|| {
+                let mut all = known.listeners.iter();
+                all.find(|it| it.gateway == gateway && it.listener == listener)
+                    .map(|it| &it.host)
+            });
+            let host = host.cloned().flatten();
+            parent.hosts.extend(host.clone());
+            binding.listeners.push(ListenerHost {
+                gateway,
+                listener,
+                host,
+            });
+        }
+        for name in BTreeSet::from_iter(route.apis()) {
+            let api = self.api(name, known.apis.get(name).and_then(Option::as_ref))?;
+            if let Some(api) = api.as_ref().filter(|it| self.allows(it, &route)) {
+                apis.insert(name.to_owned(), api.clone());
+            }
+            binding.apis.insert(name.to_owned(), api);
+        }
+        Ok((
+            RouteObject {
+                route,
+                apis,
+                reserved: false,
+            },
+            binding,
+        ))
+    }
+
+    /// A reference keeps its API through a rename, so that another team cannot take the requests along with the old name.
+    pub(crate) fn api(
         self,
         name: &str,
         known: Option<&ApiId>,
@@ -38,43 +83,75 @@ impl<'a> Resolver<'a> {
         found.map_or(Ok(None), |api| deployed(&api.value.id))
     }
 
-    /// Returns the routes with a selected reference that now resolves differently, and those whose binding is not current.
-    pub(crate) fn outdated(
+    /// Returns the host of a listener, if that exists.
+    fn host(self, gateway: &str, listener: &str) -> Option<&'a Option<String>> {
+        let tag = self.index.tags.get(tag_of(gateway));
+        let stored = tag
+            .and_then(|it| it.gateways.get(gateway))
+            .map(|it| &it.listeners);
+        self.gateways.get(gateway).or(stored)?.get(listener)
+    }
+
+    pub(crate) fn allows(self, api: &ApiId, route: &Route) -> bool {
+        self.consents
+            .find(api, &route.tag, &route.namespace)
+            .is_some()
+    }
+
+    /// Returns the positions of the rules of a stored route that should be suspended.
+    pub(crate) fn denied_rules(self, entry: &RouteEntry) -> BTreeSet<usize> {
+        let tag = self.index.tags.get(&entry.object.route.tag);
+        tag.map(|it| {
+            it.requirements(entry)
+                .denials(entry.bound(), self.consents, None)
+                .rules
+        })
+        .unwrap_or_default()
+    }
+
+    /// Returns the routes that have the former host of a listener.
+    pub(crate) fn with_outdated_hosts(self) -> BTreeSet<&'a str> {
+        let mut outdated = BTreeSet::new();
+        for (known, routes) in self.index.listeners.by_key() {
+            if self
+                .host(&known.gateway, &known.listener)
+                .is_some_and(|host| *host != known.host)
+            {
+                outdated.extend(routes.iter().map(String::as_str));
+            }
+        }
+        outdated
+    }
+
+    /// Returns the routes with a selected reference that now resolves differently, and those that would bind other rules.
+    pub(crate) fn with_outdated_apis(
         self,
         select: impl Fn(&Reference) -> bool,
     ) -> Result<BTreeSet<&'a str>, AdminError> {
         let mut outdated = BTreeSet::new();
         for (reference, routes) in self.index.references.by_key() {
-            if select(reference)
-                && self.resolve(&reference.name, reference.id.as_ref())? != reference.id
-            {
-                outdated.extend(routes.iter().map(String::as_str));
-            }
-        }
-        if self.index.references.by_key().is_empty() {
-            return Ok(outdated);
-        }
-        let consents = Consents::of(self.state, self.environment)?;
-        for (id, entry) in self.index.tags.values().flat_map(|it| &it.routes) {
-            if !self.is_current(tag_of(id), &entry.binding, &consents) {
-                outdated.insert(id.as_str());
+            let has_changed = select(reference)
+                && self.api(&reference.name, reference.id.as_ref())? != reference.id;
+            for id in routes {
+                if has_changed
+                    || self
+                        .index
+                        .route(id)
+                        .is_some_and(|it| !self.is_current(it, reference))
+                {
+                    outdated.insert(id.as_str());
+                }
             }
         }
         Ok(outdated)
     }
 
-    /// Whether the consents and the earlier routes that decided a binding are unchanged.
-    fn is_current(self, tag: &str, binding: &Binding, consents: &Consents) -> bool {
-        binding.consents.iter().all(|(api, namespace, allowed)| {
-            consents.find(api, tag, namespace).is_some() == *allowed
-        }) && binding.earlier.iter().all(|(id, sequence)| {
-            self.index
-                .route(id)
-                .is_some_and(|it| it.binding.sequence == *sequence)
-        }) && binding.plain.iter().all(|(id, plain)| {
-            self.index
-                .route(id)
-                .is_some_and(|it| it.version.document_revision == plain.revision)
-        })
+    fn is_current(self, entry: &RouteEntry, reference: &Reference) -> bool {
+        let route = &entry.object.route;
+        let consenting = reference.id.as_ref().filter(|it| self.allows(it, route));
+        let suspended = route.rules.iter().enumerate().filter(|it| it.1.suspended);
+        !entry.has_expired(self.now_ms)
+            && consenting == entry.object.apis.get(&reference.name)
+            && suspended.map(|it| it.0).eq(self.denied_rules(entry))
     }
 }

@@ -9,8 +9,8 @@ use tidegate_state::{Documents, EnvironmentId, StateReader, level, op::PublishRo
 
 pub(crate) const GATEWAYS: Documents<'static> = documents(Kind::Gateway);
 pub(crate) const ROUTES: Documents<'static> = documents(Kind::Route);
-/// An empty document for each tag. Every write of a protected route rewrites it, so that two such writes conflict.
-/// A document with the ID of a route has that route's binding, and is deleted with it.
+/// A document for each tag has its last sequence number. Every write of a route rewrites it, so that two such writes conflict.
+/// A document with the ID of a route has that route's binding, or what remains of it after the route's deletion.
 pub(crate) const ROUTE_LOCKS: Documents<'static> = documents(Kind::RouteLock);
 
 const fn documents(kind: Kind) -> Documents<'static> {

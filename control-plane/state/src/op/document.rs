@@ -4,7 +4,10 @@ use crate::{
     Collection as _, Documents, EnvironmentId, code,
     collection::write::{self, Rules},
     level,
-    op::{certificate, live, ownership, routing::ROUTING_KINDS},
+    op::{
+        certificate, live, ownership,
+        routing::{ROUTE, ROUTE_BINDING, ROUTING_KINDS},
+    },
     record::DocumentRecord,
     rejection::{OpError, check_id, reject},
     txn_overlay::TxnOverlay,
@@ -63,6 +66,8 @@ impl Rules for Documents<'_> {
             certificate::withdraw(overlay, environment, &record.id)?;
         } else if ROUTING_KINDS.contains(&self.kind) {
             live::clear(overlay, environment, self.kind, &record.id)?;
+        } else if self.kind == ROUTE_BINDING {
+            live::clear(overlay, environment, ROUTE, &record.id)?;
         }
         let key = self.resource_key(environment, &record.id);
         // First, so that documents which own each other are deleted once.

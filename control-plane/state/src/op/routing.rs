@@ -1,4 +1,4 @@
-//! The live object of a gateway or a route, which exists no longer than its document.
+//! The live object of a gateway or a route, which exists no longer than its document or, for a route, its binding.
 
 use bytes::Bytes;
 
@@ -10,9 +10,12 @@ use crate::{
 };
 
 /// The kinds of the documents, and of their objects.
-pub(super) const ROUTING_KINDS: [&str; 2] = ["gateway", "route"];
+pub(super) const ROUTING_KINDS: [&str; 2] = ["gateway", ROUTE];
+pub(super) const ROUTE: &str = "route";
+/// The kind of the binding of a route, which outlasts the route while its requests are reserved.
+pub(super) const ROUTE_BINDING: &str = "route-lock";
 
-/// Replaces what edges get of a gateway or a route. It does nothing if the document does not exist.
+/// Replaces what edges get of a gateway or a route. It does nothing if neither the document nor a binding exists.
 #[derive(Clone, Debug, PartialEq, Eq, prost::Message)]
 #[prost(prost_path = "crate::prost_support")]
 #[prost(skip_debug)]
@@ -39,7 +42,11 @@ pub(super) fn publish(overlay: &mut TxnOverlay<'_>, op: &PublishRouting) -> Resu
     if !ROUTING_KINDS.contains(&kind) {
         return Err(reject(code::INVALID, "kind", "expected gateway or route"));
     }
-    let document = overlay.record::<DocumentRecord>(environment, &format!("{kind}/{id}"))?;
+    let mut document = overlay.record::<DocumentRecord>(environment, &format!("{kind}/{id}"))?;
+    if document.is_none() && kind == ROUTE {
+        document =
+            overlay.record::<DocumentRecord>(environment, &format!("{ROUTE_BINDING}/{id}"))?;
+    }
     if document.is_none() {
         return Ok(());
     }

@@ -153,9 +153,10 @@ fn ordered(
     registry: Registry,
     documents: Vec<(String, SourceDocument)>,
 ) -> Vec<(String, SourceDocument)> {
-    let mut stages = BTreeMap::<Stage, Vec<_>>::new();
+    let mut stages = BTreeMap::<(Stage, Vec<u64>), Vec<_>>::new();
     for item in documents {
         let stage = stage(registry, &item.1);
+        let mut order = Vec::new();
         let mut nested = Nested {
             item,
             id: None,
@@ -170,10 +171,11 @@ fn ordered(
             && let Some(kind) = registry.plain().nth(position)
             && let Ok(document) = kind.0.definition().read(manifest)
         {
+            order = kind.0.order(&document.canonical);
             nested.parent = kind.0.parent(&document.canonical).map(str::to_owned);
             (nested.id, nested.name) = (document.id, document.name);
         }
-        stages.entry(stage).or_default().push(nested);
+        stages.entry((stage, order)).or_default().push(nested);
     }
     stages.into_values().flat_map(parents_first).collect()
 }

@@ -81,6 +81,11 @@ pub trait PlainHooks: KindRules {
         None
     }
 
+    /// Returns the key by which an `apply` that needs several transactions sorts the documents of this kind.
+    fn order(&self, _canonical: &Value) -> Vec<u64> {
+        Vec::new()
+    }
+
     /// Returns what `apply` reports about a resolved document.
     fn notices(
         &self,

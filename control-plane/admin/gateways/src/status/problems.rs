@@ -4,7 +4,6 @@ use tidegate_model::gateway::{Problem, Reason, Route, RouteObject, Rule, host_in
 
 use super::edges::{FIRST_RELEASE, TagEdges};
 use crate::{
-    binding::is_suspended,
     consents::{ConsentingApi, Consents},
     index::{RouteEntry, TagIndex, Version},
 };
@@ -94,7 +93,7 @@ impl TagStatus<'_> {
 
     /// One message for both causes, so that the author of a route does not learn which APIs exist.
     fn missing_consent(&self, object: &RouteObject, rule: &Rule) -> Option<String> {
-        let name = rule.api.as_deref().filter(|_| !is_suspended(rule))?;
+        let name = rule.api.as_deref()?;
         self.consenting(object, name).is_none().then(|| {
             format!(
                 "no deployed API {name:?} has a route listener that allows the namespace {:?} of the cluster {:?}",
@@ -173,7 +172,7 @@ impl TagStatus<'_> {
 fn suspension(rule: &Rule) -> Option<String> {
     let message =
         "it is suspended, because it overlaps an earlier rule of another namespace without consent";
-    is_suspended(rule).then(|| message.to_owned())
+    rule.suspended.then(|| message.to_owned())
 }
 
 /// Returns the first fault of any rule, after the label of that rule.

@@ -117,7 +117,8 @@ fn add_tag(response: &mut GetRoutingStatusResponse, status: &TagStatus<'_>) {
         gateways, routes, ..
     } = status.index;
     response.gateways += count(gateways.len());
-    response.routes += count(routes.len());
+    let routes = routes.iter().filter(|(_, it)| !it.object.reserved);
+    response.routes += count(status.index.route_count());
     let mut add = |kind: &str, name: &str, revision: u64, problems: Vec<Problem>| {
         response.revision = response.revision.max(revision);
         response

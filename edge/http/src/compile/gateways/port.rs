@@ -40,6 +40,9 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn accepts(&self, candidate: &Candidate) -> bool {
+        if candidate.rule.route.is_reserved && !self.is_held_back_by(&candidate.rule) {
+            return false;
+        }
         let comparison = match self.selected {
             None => Comparison::Standard,
             // Matches that exclude each other, such as `/a` and `/A`, are meant to differ. They need no consent, so neither may
@@ -53,6 +56,14 @@ impl Search<'_> {
             Some(_) => Comparison::Strict,
         };
         candidate.matcher.accepts(self.input, comparison)
+    }
+
+    /// The rule of a deleted route is never selected. It only keeps its requests from other namespaces.
+    fn is_held_back_by(&self, reserved: &CompiledRule) -> bool {
+        self.selected.is_some_and(|it| {
+            protects(reserved, self.apis)
+                && !shares_with(reserved, &it.rule.route.namespace, self.apis)
+        })
     }
 
     fn is_other_api(&self, candidate: &Candidate, selected: &Candidate) -> bool {
@@ -172,6 +183,7 @@ impl CompiledPort {
                 selected: Some(found),
             };
             match self.find_permitted(listener, lenient) {
+                Some(other) if other.rule.route.is_reserved => Err(Unmatched::NotFound),
                 Some(other) if lenient.is_other_api(other, found) => Err(ambiguous(other)),
                 _ => Ok(()),
             }

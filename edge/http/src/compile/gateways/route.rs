@@ -21,6 +21,8 @@ use crate::compile::rule::{RuleAction, RuleContext, Upstreams};
 pub(crate) struct RouteInfo {
     pub(super) id: Arc<str>,
     pub(super) rank: Rank,
+    /// See [`RouteObject::reserved`].
+    pub(super) is_reserved: bool,
     pub(crate) tag: Box<str>,
     pub(crate) namespace: Box<str>,
 }
@@ -98,6 +100,7 @@ impl CompiledRoute {
             let info = Arc::new(RouteInfo {
                 id: Arc::clone(id),
                 rank: object.route.rank.clone(),
+                is_reserved: object.reserved,
                 tag: object.route.tag.as_str().into(),
                 namespace: object.route.namespace.as_str().into(),
             });
@@ -187,7 +190,7 @@ impl Compiler<'_> {
         };
         let keyless = keyless_api_id(gateway_id);
         for (index, rule) in object.route.rules.iter().enumerate() {
-            let named = rule.api.as_ref().map(|name| object.apis.get(name));
+            let named = rule.api.as_ref().map(|_| object.api_of(rule));
             let name = rule.name.clone().unwrap_or_else(|| index.to_string());
             let context = RuleContext {
                 label: format!("{}/{name}", self.info.id).into(),

@@ -80,7 +80,11 @@ impl RoutedEdge {
             .filter_map(|it| it["api"].as_str())
             .filter(|it| *it != "unknown");
         let apis = Map::from_iter(names.map(|it| (it.to_owned(), json!(it))));
-        let json = json!({"route": route, "apis": apis}).to_string();
+        self.put_object(id, &json!({"route": route, "apis": apis}))
+    }
+
+    pub fn put_object(&self, id: &str, object: &Value) -> Vec<RoutingRejection> {
+        let json = object.to_string();
         let hash = digest(&SHA256, json.as_bytes())
             .as_ref()
             .try_into()

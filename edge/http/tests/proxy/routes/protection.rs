@@ -115,3 +115,29 @@ fn a_rule_that_is_not_bound_neither_protects_nor_takes_requests() {
         ["500", "news", "orders"]
     );
 }
+
+#[test]
+fn a_reservation_serves_nothing_and_holds_back_only_other_namespaces() {
+    let edge = protecting_orders();
+    let rules = json!([under("orders", rule("deleted", prefix("/old")))]);
+    let object =
+        json!({"route": route("shop", rules), "apis": {"orders": "orders"}, "reserved": true});
+    edge.put_object("eu.deleted", &object);
+    assert_eq!(edge.winner("GET /old/7", &[]), "rest");
+    edge.put(
+        "eu.blog",
+        &route("blog", json!([rule("blog", prefix("/old/7"))])),
+    );
+    assert_eq!(edge.winner("GET /old/7", &[]), "404");
+    edge.set_apis(&apis([consenting("orders", &["shop", "blog"])]));
+    assert_eq!(edge.winner("GET /old/7", &[]), "blog");
+}
+
+#[test]
+fn a_suspended_rule_does_not_run_its_api() {
+    let edge = protecting_orders();
+    let mut suspended = under("orders", rule("orders", prefix("/")));
+    suspended["suspended"] = json!(true);
+    edge.set_rules(json!([suspended]));
+    assert_eq!(edge.winner("GET /", &[]), "500");
+}

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::Route;
+use super::{Route, Rule};
 use crate::{ApiId, ApiObject};
 
 /// Begins the ID of a gateway's [`keyless_api`].
@@ -20,6 +20,18 @@ pub struct RouteObject {
     /// The ID for each `api` of its rules. A rule without an entry responds 500.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub apis: BTreeMap<String, ApiId>,
+    /// Whether the route is deleted. Its rules then serve nothing, but still keep their requests from other namespaces.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reserved: bool,
+}
+
+impl RouteObject {
+    /// Returns the ID of the API that one of its rules is bound to.
+    #[must_use]
+    pub fn api_of(&self, rule: &Rule) -> Option<&ApiId> {
+        self.apis
+            .get(rule.api.as_ref().filter(|_| !rule.suspended)?)
+    }
 }
 
 /// Returns the ID of a gateway's [`keyless_api`].

@@ -17,7 +17,7 @@ use crate::{
     Violation, limits,
     schema::{
         Shape::{self, Integer, List, Text},
-        TEXTS, integer,
+        TEXTS, flag, integer,
     },
 };
 
@@ -74,6 +74,8 @@ manifest_structs! {
         pub matches: Vec<Match> => matches: List(&route_match::SHAPE),
         /// The ID or name of the API whose plans and flows run. Without that API's consent the rule responds 500.
         pub api: Option<String> => api: Text,
+        /// Exports set this on a suspended rule. It counts as later than the other rules of the write, and a conflict suspends it instead of failing the write.
+        pub suspended: bool => suspended: flag(false),
         /// Makes the rule respond 500, for this reason.
         pub invalid: Option<String> => invalid: Text,
         /// Changes to requests and responses.

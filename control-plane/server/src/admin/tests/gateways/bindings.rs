@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tidegate_control_admin_gateways::update_references;
 use tidegate_proto::admin::v1::ApplyRequest;
 
-use super::fixture::{consenting, edge, is_bound, problems, route, with_gateway};
+use super::fixture::{consenting, edge, gateway, is_bound, problems, route, with_gateway};
 use crate::admin::tests::{
     cluster::{ADMIN, Cluster},
     rules::assert_rejected,
@@ -39,7 +39,7 @@ fn bound(cluster: &Cluster) -> [bool; 2] {
 /// Does the leader's work, which must end.
 fn settle(cluster: &mut Cluster) {
     for _ in 0..4 {
-        let write = update_references(&cluster.state).unwrap();
+        let write = update_references(&cluster.state, 0).unwrap();
         if write.ops.is_empty() {
             return;
         }
@@ -169,5 +169,26 @@ fn a_later_plain_rule_neither_suspends_nor_blocks_a_protected_one() {
         cluster.draft("eu", &[edited]).unwrap();
         settle(&mut cluster);
         assert!(is_bound(&cluster, "b", 0));
+    }
+}
+
+#[test]
+fn a_plain_route_without_hosts_keeps_the_host_of_its_listener() {
+    let listening = |host: &str| {
+        let mut document = gateway("eu", "main", 80);
+        document["spec"]["ports"][0]["listeners"][0]["host"] = host.into();
+        document
+    };
+    let (plain, listener) = (route("a", "/docs/a", None), listening("a.test"));
+    for documents in [[plain.clone(), listener.clone()], [listener, plain]] {
+        let mut cluster = sharing(&documents);
+        allow(&mut cluster, "b", "b");
+        assert_rejected(
+            cluster.draft("eu", &[own("b", "a.test/docs")]),
+            "PROTECTED_REQUESTS",
+        );
+        cluster.draft("eu", &[listening("b.test")]).unwrap();
+        cluster.draft("eu", &[own("b", "a.test/docs")]).unwrap();
+        settle(&mut cluster);
     }
 }

@@ -80,7 +80,8 @@ pub(in crate::admin::tests) fn object(cluster: &Cluster, kind: &str, id: &str) -
 /// Returns whether edges run a rule of the route `eu.NAMESPACE` under an API.
 pub(in crate::admin::tests) fn is_bound(cluster: &Cluster, namespace: &str, rule: usize) -> bool {
     let published = object(cluster, "route", &format!("eu.{namespace}"));
-    let name = published["route"]["rules"][rule]["api"].as_str();
+    let rule = &published["route"]["rules"][rule];
+    let name = rule["api"].as_str().filter(|_| rule["suspended"].is_null());
     name.is_some_and(|name| published["apis"][name].is_string())
 }
 

@@ -93,27 +93,20 @@ fn a_route_stays_editable_beside_one_that_its_api_has_allowed() {
 #[test]
 fn one_write_hands_requests_over() {
     let mut cluster = teams();
-    for team in ["a", "b"] {
-        let request = ApplyRequest {
-            managed_by: "repo".into(),
-            prune: true,
-            ..ApplyRequest::default()
-        };
-        cluster
-            .apply(ADMIN, &[route(team, "/pay", Some(team))], request)
-            .unwrap();
-    }
+    cluster
+        .draft("eu", &[route("b", "/pay", Some("b"))])
+        .unwrap();
     cluster
         .draft(
             "eu",
-            &[route("b", "/b", Some("b")), route("a", "/pay", Some("a"))],
+            &[route("a", "/pay", Some("a")), route("b", "/b", Some("b"))],
         )
         .unwrap();
 }
 
 #[test]
-fn concurrent_writes_of_protected_routes_conflict() {
-    for (api, conflicts) in [(Some("b"), true), (None, false)] {
+fn concurrent_writes_of_routes_conflict() {
+    for api in [Some("b"), None] {
         let mut cluster = teams();
         let (write, _) = cluster
             .prepare("eu", &[route("b", "/pay", api)], ApplyRequest::default())
@@ -122,7 +115,7 @@ fn concurrent_writes_of_protected_routes_conflict() {
             .draft("eu", &[route("a", "/pay", Some("a"))])
             .unwrap();
         let result = dry_run::check(&cluster.state, &write);
-        assert_eq!(matches!(result, Err(AdminError::Contention)), conflicts);
+        assert!(matches!(result, Err(AdminError::Contention)));
     }
 }
 

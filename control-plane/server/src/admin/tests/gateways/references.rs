@@ -74,8 +74,8 @@ fn the_leader_resolves_what_a_deployment_leaves() {
     cluster.deploy("ada", &[named("first", "Shop")]).unwrap();
     assert_eq!(problems(&cluster, &[edge()]).len(), 10);
 
-    let rest = update_references(&cluster.state).unwrap();
+    let rest = update_references(&cluster.state, 0).unwrap();
     cluster.commit(ADMIN, rest).unwrap();
     assert!(problems(&cluster, &[edge()]).is_empty());
-    assert!(update_references(&cluster.state).unwrap().ops.is_empty());
+    assert!(update_references(&cluster.state, 0).unwrap().ops.is_empty());
 }

@@ -1,13 +1,19 @@
-//! Finds the routes with an API that share a gateway and a host with another route.
+//! Finds the routes that share a gateway and a host with another route.
 
 use std::collections::BTreeSet;
 
 use tidegate_model::gateway::{Route, host_key, host_keys};
 use tidegate_state::derived::InvertedIndex;
 
-/// The IDs of the routes that name an API, by gateway and host.
+/// The IDs of routes by gateway, host and namespace.
 #[derive(Clone, Default)]
-pub(crate) struct ProtectedRoutes(InvertedIndex<(String, HostKey)>);
+pub(crate) struct RoutesByHost {
+    /// Those that name an API.
+    protected: InvertedIndex<Key>,
+    plain: InvertedIndex<Key>,
+}
+
+type Key = ((String, HostKey), String);
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum HostKey {
@@ -17,21 +23,50 @@ enum HostKey {
     Within(String),
 }
 
-impl ProtectedRoutes {
+impl RoutesByHost {
     /// Replaces or removes a route.
     pub(crate) fn set(&mut self, id: &str, route: Option<&Route>) {
-        let route = route.filter(|route| is_protected(route));
-        let keys = route.map(|route| keys(route, HostKey::Own, HostKey::Within));
-        self.0.set(id, keys.unwrap_or_default());
+        for (index, protected) in [(&mut self.protected, true), (&mut self.plain, false)] {
+            let route = route.filter(|it| is_protected(it) == protected);
+            let keys = route.into_iter().flat_map(|route| {
+                let hosts = keys(route, HostKey::Own, HostKey::Within).into_iter();
+                hosts.map(move |host| (host, route.namespace.clone()))
+            });
+            index.set(id, keys);
+        }
     }
 
-    /// Returns those whose hosts intersect the hosts of `route`.
-    pub(crate) fn sharing_hosts(&self, route: &Route) -> BTreeSet<&String> {
-        let keys = keys(route, HostKey::Within, HostKey::Own).into_iter();
-        keys.filter_map(|key| self.0.by_key().get(&key))
-            .flatten()
-            .collect()
+    /// Returns the routes of other namespaces on the hosts of `route`. Two routes without an API are no rivals.
+    pub(crate) fn rivals(&self, route: &Route) -> BTreeSet<&str> {
+        let is_foreign = |namespace: &str| namespace != route.namespace;
+        let mut found = sharing_hosts(&self.protected, route, is_foreign);
+        if is_protected(route) {
+            found.extend(sharing_hosts(&self.plain, route, is_foreign));
+        }
+        found
     }
+
+    /// Returns the routes of the same namespace that name an API on the hosts of `route`.
+    pub(crate) fn own_protected(&self, route: &Route) -> BTreeSet<&str> {
+        sharing_hosts(&self.protected, route, |it| it == route.namespace)
+    }
+}
+
+fn sharing_hosts<'a>(
+    index: &'a InvertedIndex<Key>,
+    route: &Route,
+    has_namespace: impl Fn(&str) -> bool,
+) -> BTreeSet<&'a str> {
+    let mut found = BTreeSet::new();
+    for host in keys(route, HostKey::Within, HostKey::Own) {
+        let rest = index.by_key().range((host.clone(), String::new())..);
+        for ((_, namespace), ids) in rest.take_while(|(key, _)| key.0 == host) {
+            if has_namespace(namespace) {
+                found.extend(ids.iter().map(String::as_str));
+            }
+        }
+    }
+    found
 }
 
 pub(crate) fn is_protected(route: &Route) -> bool {
@@ -101,16 +136,16 @@ mod tests {
             "*.example",
         ];
         let all = Vec::from_iter(names.into_iter().map(Some).chain([None]));
-        let mut routes = ProtectedRoutes::default();
+        let mut routes = RoutesByHost::default();
         for &stored in &all {
             routes.set("r", Some(&route("eu.main", stored)));
             for &host in &all {
                 let intersects = stored
                     .zip(host)
                     .is_none_or(|(a, b)| host_intersection(a, b).is_some());
-                let found = routes.sharing_hosts(&route("eu.main", host));
+                let found = routes.own_protected(&route("eu.main", host));
                 assert_eq!(!found.is_empty(), intersects, "{stored:?} {host:?}");
-                assert!(routes.sharing_hosts(&route("eu.other", host)).is_empty());
+                assert!(routes.own_protected(&route("eu.other", host)).is_empty());
             }
         }
     }
