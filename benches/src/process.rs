@@ -22,6 +22,11 @@ pub(crate) fn resident_mib(pid: u32) -> anyhow::Result<f64> {
     Ok(status_field(pid, "VmRSS:")? / 1024.0)
 }
 
+/// The part of [`resident_mib`] that no file backs, and that the kernel therefore cannot drop.
+pub(crate) fn anonymous_mib(pid: u32) -> anyhow::Result<f64> {
+    Ok(status_field(pid, "RssAnon:")? / 1024.0)
+}
+
 /// The most resident memory that a process has had, in MiB.
 pub(crate) fn peak_resident_mib(pid: u32) -> anyhow::Result<f64> {
     Ok(status_field(pid, "VmHWM:")? / 1024.0)

@@ -55,9 +55,10 @@ impl Contender {
         })?;
         let gateway = json!({"apiVersion": "gateway.networking.k8s.io/v1", "kind": "Gateway", "metadata": {"name": "main"},
             "spec": {"gatewayClassName": self.name(), "listeners": [{"name": "web", "port": PORT, "protocol": "HTTP"}]}});
+        // With an index instead of `*`, kubectl fails on an empty list.
         let host = cluster.sh(&format!(
             "echo '{gateway}' | kubectl create -f - > /dev/null
-             address='jsonpath={{.status.addresses[0].value}}'
+             address='jsonpath={{.status.addresses[*].value}}'
              kubectl wait gateway/main --for $address --timeout 9m > /dev/null
              kubectl get gateway/main -o $address"
         ))?;

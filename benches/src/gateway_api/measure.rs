@@ -17,10 +17,15 @@ use super::{
     contender::Contender,
     routes::{BACKENDS, Routes, TIMEOUT, await_backend, get},
 };
-use crate::process::{cpu_us, peak_resident_mib, resident_mib};
+use crate::{
+    process::{anonymous_mib, cpu_us, peak_resident_mib, resident_mib},
+    rounds::median,
+};
 
 pub(super) const NEW_ROUTES: usize = 20;
 pub(super) const BACKEND_CHANGES: usize = 10;
+/// Traefik's client of the API server regains its whole burst in this time, so its rate limit delays no new route.
+const ROUTE_PAUSE: Duration = Duration::from_secs(2);
 const REQUEST_PAUSE: Duration = Duration::from_millis(5);
 /// Processes are idle if together they use less than a fifth of a core for this long.
 const IDLE_PERIOD: Duration = Duration::from_millis(500);
@@ -29,8 +34,9 @@ const IDLE_PERIOD: Duration = Duration::from_millis(500);
 pub(super) struct Figures {
     /// From the request that creates a route to its first 200, sorted.
     pub(super) first_response_ms: Vec<f64>,
-    /// Of the proxy and the controller.
+    /// Of the proxy and the controller. It is the median of a sample before each new route, because a collected heap varies.
     pub(super) resident_mib: f64,
+    pub(super) anonymous_mib: f64,
     pub(super) peak_mib: f64,
     /// Of the node of the control plane, if there is one.
     pub(super) node_mib: f64,
@@ -52,13 +58,8 @@ pub(super) fn measure(
     for backend in BACKENDS {
         deploy_backend(cluster, "default", backend)?;
     }
-    let (routes, status) = (Routes::connect(cluster)?, contender.initial_status());
-    for route in 0..count {
-        routes.create(route)?;
-        if let Some(status) = &status {
-            routes.set_status(route, status)?;
-        }
-    }
+    let routes = Routes::connect(cluster)?;
+    routes.create_all(count, contender.initial_status().as_ref())?;
     let gateway = contender.install(cluster)?;
     (0..count).try_for_each(|route| await_backend(gateway, route, BACKENDS[0]))?;
 
@@ -78,15 +79,20 @@ pub(super) fn measure(
         contender.name()
     );
 
-    let mut first_response_ms = Vec::new();
+    let (mut first_response_ms, mut resident, mut anonymous) = (Vec::new(), Vec::new(), Vec::new());
     for route in count..count + NEW_ROUTES {
         await_idle(&all)?;
+        thread::sleep(ROUTE_PAUSE);
+        resident.push(sum(&measured, resident_mib)?);
+        anonymous.push(sum(&measured, anonymous_mib)?);
         let start = Instant::now();
         routes.create(route)?;
         await_backend(gateway, route, BACKENDS[0])?;
         first_response_ms.push(start.elapsed().as_secs_f64() * 1e3);
     }
-    first_response_ms.sort_by(f64::total_cmp);
+    for samples in [&mut first_response_ms, &mut resident, &mut anonymous] {
+        samples.sort_by(f64::total_cmp);
+    }
 
     let route_changes = under_traffic(gateway, || {
         for backend in BACKENDS.iter().rev().cycle().take(BACKEND_CHANGES) {
@@ -97,10 +103,10 @@ pub(super) fn measure(
         Ok(())
     })?;
     let pod_changes = under_traffic(gateway, || replace_pods(cluster, "default", BACKENDS[0]))?;
-    await_idle(&all)?;
     Ok(Figures {
         first_response_ms,
-        resident_mib: sum(&measured, resident_mib)?,
+        resident_mib: median(&resident),
+        anonymous_mib: median(&anonymous),
         peak_mib: sum(&measured, peak_resident_mib)?,
         node_mib: sum(&nodes, resident_mib)?,
         route_changes,

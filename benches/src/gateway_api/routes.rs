@@ -2,6 +2,7 @@
 
 use std::{
     net::{Ipv4Addr, SocketAddr},
+    panic::resume_unwind,
     thread,
     time::{Duration, Instant},
 };
@@ -12,6 +13,7 @@ use tidegate_testkit::{TEST_TIMEOUT, TestCluster, eventually, http};
 
 pub(super) const BACKENDS: [&str; 2] = ["blue", "green"];
 pub(super) const TIMEOUT: Duration = Duration::from_secs(1200);
+const WRITERS: usize = 4;
 const COLLECTION: &str = "/apis/gateway.networking.k8s.io/v1/namespaces/default/httproutes";
 
 /// A client of the API server that starts no process for a call.
@@ -32,6 +34,26 @@ impl Routes {
         Ok(Self { proxy })
     }
 
+    /// Creates the first `count` routes, each with `status`.
+    pub(super) fn create_all(&self, count: usize, status: Option<&Value>) -> anyhow::Result<()> {
+        let write = |first: usize| -> anyhow::Result<()> {
+            for route in (first..count).step_by(WRITERS) {
+                self.create(route)?;
+                if let Some(status) = status {
+                    self.patch(&format!("/r{route}/status"), &json!({"status": status}))?;
+                }
+            }
+            Ok(())
+        };
+        thread::scope(|scope| {
+            let writers =
+                Vec::from_iter((0..WRITERS).map(|first| scope.spawn(move || write(first))));
+            writers
+                .into_iter()
+                .try_for_each(|it| it.join().unwrap_or_else(|panic| resume_unwind(panic)))
+        })
+    }
+
     /// Creates a route to the first backend.
     pub(super) fn create(&self, route: usize) -> anyhow::Result<()> {
         let object = json!({"apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute",
@@ -45,10 +67,6 @@ impl Routes {
             &format!("/r{route}"),
             &json!({"spec": {"rules": rules(backend)}}),
         )
-    }
-
-    pub(super) fn set_status(&self, route: usize, status: &Value) -> anyhow::Result<()> {
-        self.patch(&format!("/r{route}/status"), &json!({"status": status}))
     }
 
     fn patch(&self, path: &str, patch: &Value) -> anyhow::Result<()> {

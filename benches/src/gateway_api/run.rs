@@ -54,7 +54,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let ours = in_cluster(Contender::Tidegate, &programs, routes)?;
     let peer = in_cluster(Contender::Traefik, &programs, routes)?;
     let section = section(routes, &ours, &peer)?;
-    if routes == ROUTES {
+    if routes == ROUTES && !cfg!(debug_assertions) {
         page::publish(TITLE, &section)?;
     } else {
         page::print(TITLE, &section)?;
@@ -101,11 +101,15 @@ fn section(routes: u16, ours: &Figures, peer: &Figures) -> anyhow::Result<String
         ratio("The same, maximum (ms)", |it| {
             percentile(&it.first_response_ms, 100)
         }),
-        ratio("Memory of proxy and controller at the end (MiB)", |it| {
-            it.resident_mib
+        ratio(
+            "Resident memory of proxy and controller, median (MiB)",
+            |it| it.resident_mib,
+        ),
+        ratio("The same, without pages of program files (MiB)", |it| {
+            it.anonymous_mib
         }),
-        ratio("The same, sum of peaks (MiB)", |it| it.peak_mib),
-        ratio("Memory at the end with Tidegate's node (MiB)", |it| {
+        ratio("Resident memory, sum of peaks (MiB)", |it| it.peak_mib),
+        ratio("Resident memory with Tidegate's node (MiB)", |it| {
             it.resident_mib + it.node_mib
         }),
         failures("the route changes its backend", |it| &it.route_changes),
@@ -116,7 +120,9 @@ fn section(routes: u16, ours: &Figures, peer: &Figures) -> anyhow::Result<String
          Each system runs once, in a Kubernetes cluster whose pods are processes and whose volumes are in memory. {routes} HTTPRoutes\n\
          have a host each, and share one Gateway and one Service. {NEW_ROUTES} more are created, each when the cluster is idle; their times\n\
          include the call of the API server. One route then changes its backend {BACKEND_CHANGES} times. A deleted pod serves for five more seconds.\n\
-         Tidegate has one node, one edge and one controller. Traefik runs without its default delay of changes.\n\n\
+         Tidegate has one node, one edge and one controller. Traefik runs without its default delay of up to two seconds\n\
+         between changes. Its limit of five calls a second to the API server, which 3.7.3 raises, is kept out of the times: the\n\
+         existing routes have their status beforehand, and a pause precedes each new one.\n\n\
          | Measured | Tidegate | Traefik 3.7.1 | Ratio |\n| --- | --- | --- | --- |\n{}",
         page::run_info()?,
         rows.concat()
