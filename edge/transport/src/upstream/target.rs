@@ -2,6 +2,7 @@
 
 use std::{
     collections::HashMap,
+    hash::BuildHasher as _,
     sync::{
         Arc, Weak,
         atomic::{AtomicU64, Ordering},
@@ -164,7 +165,8 @@ static INTERNED: Mutex<Option<Interned>> = Mutex::new(None);
 
 #[derive(Default)]
 struct Interned {
-    targets: HashMap<TargetOptions, Weak<UpstreamTarget>>,
+    /// By the hash of their options, a copy of which would be as large as the target.
+    targets: HashMap<u64, Vec<Weak<UpstreamTarget>>>,
     swept_at: usize,
 }
 
@@ -178,17 +180,24 @@ impl UpstreamTarget {
     pub fn intern(options: TargetOptions) -> Result<Arc<UpstreamTarget>, TargetError> {
         let mut guard = INTERNED.lock();
         let interned = guard.get_or_insert_default();
-        if let Some(target) = interned.targets.get(&options).and_then(Weak::upgrade) {
+        let hash = interned.targets.hasher().hash_one(&options);
+        let similar = interned.targets.get(&hash).into_iter().flatten();
+        if let Some(target) = similar
+            .filter_map(Weak::upgrade)
+            .find(|it| it.options == options)
+        {
             return Ok(target);
         }
-        let target = Arc::new(UpstreamTarget::compile(options.clone())?);
+        let target = Arc::new(UpstreamTarget::compile(options)?);
         if interned.targets.len() >= 2 * interned.swept_at + SWEEP_GROWTH {
             interned
                 .targets
-                .retain(|_, target| target.strong_count() > 0);
+                .retain(|_, similar| similar.iter().any(|it| it.strong_count() > 0));
             interned.swept_at = interned.targets.len();
         }
-        interned.targets.insert(options, Arc::downgrade(&target));
+        let similar = interned.targets.entry(hash).or_default();
+        similar.retain(|it| it.strong_count() > 0);
+        similar.push(Arc::downgrade(&target));
         Ok(target)
     }
 

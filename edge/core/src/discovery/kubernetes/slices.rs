@@ -23,7 +23,8 @@ pub(super) struct Slices {
 
 #[derive(Debug, Default)]
 struct Service {
-    slices: BTreeMap<String, Slice>,
+    /// Boxed, because most services have one slice, and the map reserves room for eleven.
+    slices: BTreeMap<String, Box<Slice>>,
     version: u64,
 }
 
@@ -31,7 +32,7 @@ struct Service {
 #[derive(Debug)]
 struct Slice {
     ports: Vec<EndpointPort>,
-    endpoints: Vec<ServingEndpoint>,
+    endpoints: Box<[ServingEndpoint]>,
 }
 
 #[derive(Debug)]
@@ -62,7 +63,7 @@ impl Slices {
             endpoints: serving.take(INSTANCES_MAX).collect(),
         };
         let service = self.services.entry(owner.clone()).or_default();
-        service.slices.insert(slice.name_any(), kept);
+        service.slices.insert(slice.name_any(), Box::new(kept));
         service.version = self.changes;
         self.owners.insert(slice.name_any(), owner.clone());
     }
