@@ -139,7 +139,7 @@ impl DataPlane for KafkaDataPlane {
         let routes = self.live.load_full();
         let served = routes.apis().filter(|_| self.is_enabled());
         served
-            .map(|api| (api.id.as_str().to_owned(), api.active_cluster()))
+            .map(|api| (api.id.as_str().to_owned(), api.active_cluster(&self.live)))
             .collect()
     }
 

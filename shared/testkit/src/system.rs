@@ -502,6 +502,13 @@ impl Stopped {
         &self.arguments
     }
 
+    /// Adds an argument. A restarted process does not get its former environment variables.
+    #[must_use]
+    pub fn with_argument(mut self, argument: String) -> Self {
+        self.arguments.push(argument);
+        self
+    }
+
     /// Changes the value that follows a flag.
     #[must_use]
     pub fn with_value(mut self, flag: &str, value: &str) -> Self {

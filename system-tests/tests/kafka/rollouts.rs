@@ -1,6 +1,7 @@
 //! Rollouts of a Kafka API.
 
 use std::{
+    fs,
     io::{Read as _, Write as _},
     net::TcpStream,
 };
@@ -34,6 +35,9 @@ fn a_version_with_wrong_brokers_is_rolled_back_and_a_good_one_completes() -> any
     let servers = kafka.bootstrap(Listener::Plaintext);
     gateway.deploy(&NativeApi::open("orders", servers.clone()))?;
     let client = gateway.plain(9092);
+    eventually("a producer ID of the broker", TEST_TIMEOUT, || {
+        Ok(new_producer_id(&client.servers).is_ok_and(|id| (0..1 << 62).contains(&id)))
+    })?;
     let connect = || {
         let mut stream = TcpStream::connect(&client.servers)?;
         stream.set_read_timeout(Some(TEST_TIMEOUT))?;
@@ -65,12 +69,11 @@ fn a_version_with_wrong_brokers_is_rolled_back_and_a_good_one_completes() -> any
     assert_eq!(status["state"], "completed", "{status:#}");
     assert!(is_served(&client)?);
 
-    // The edge forgets a stopped API, so its view must still have the switch and the tags.
-    gateway.system.ok(&["stop", "orders"])?;
-    eventually("the port to close", TEST_TIMEOUT, || {
-        Ok(TcpStream::connect(&client.servers).is_err())
-    })?;
-    gateway.system.ok(&["start", "orders"])?;
+    // Without its history, only its view can tell the edge of the switch.
+    let edge = gateway.system.kill("edge-1")?;
+    fs::remove_file(gateway.system.data_dir().join("edge-1/kafka-clusters.json"))?;
+    let edge = edge.with_argument(format!("--kafka-plain={}", client.servers));
+    gateway.system.restart(&edge)?;
     eventually("a producer ID of the edge", TEST_TIMEOUT, || {
         Ok(new_producer_id(&client.servers).is_ok_and(|id| id >= 1 << 62))
     })

@@ -6,7 +6,7 @@ use tidegate_control_admin_apis::rollouts;
 use tidegate_control_admin_certificates as certificates;
 use tidegate_control_admin_cluster::cluster::{Rotation, renew_authority};
 use tidegate_control_admin_cluster::secrets::Rotator;
-use tidegate_control_admin_cluster::tenants::follow_older_edges;
+use tidegate_control_admin_cluster::tenants::follow_edges;
 use tidegate_control_admin_core::Store;
 use tidegate_control_admin_gateways::follow_apis;
 use tidegate_control_admin_governance::audit;
@@ -56,7 +56,7 @@ pub(super) fn spawn(
     tasks.spawn("alerts", Evaluator::new(sources).run());
     tasks.spawn("certificates", certificates::Leader(orders).run());
     tasks.spawn("route references", follow_apis(store()));
-    tasks.spawn("producer tags", follow_older_edges(store(), edges()));
+    tasks.spawn("Kafka switches", follow_edges(store(), edges()));
     tasks.spawn("inboxes", inbox::deliver(store()));
     tasks.spawn("expiry notices", notifiers::announce_expiries(store()));
     if let Some(export) = parts.audit_export.clone() {

@@ -18,6 +18,8 @@ pub struct ActiveCluster {
     pub endpoint: String,
     /// `None` until a broker has told it.
     pub cluster_id: Option<String>,
+    /// When the edge saw that ID replace another one, in Unix milliseconds.
+    pub changed_ms: Option<u64>,
 }
 
 /// What keeps an edge from serving an API that it has accepted.

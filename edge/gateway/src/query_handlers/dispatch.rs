@@ -63,10 +63,12 @@ impl QueryHandlers {
                     tokio::task::spawn_blocking(move || endpoints::report(&data_plane, &state));
                 report.await.ok().map(answer::Kind::Endpoints)
             }
-            Some(ask::Kind::Health(_)) => {
+            Some(ask::Kind::Health(asked)) => {
+                let only_clusters = asked.only_clusters;
                 let (activation, state) = (self.activation.clone(), self.state.clone());
-                let report =
-                    tokio::task::spawn_blocking(move || health::report(&activation, &state));
+                let report = tokio::task::spawn_blocking(move || {
+                    health::report(&activation, &state, only_clusters)
+                });
                 report.await.ok().map(answer::Kind::Health)
             }
             Some(ask::Kind::KafkaSessions(request)) => {

@@ -26,21 +26,15 @@ const BYTES_MAX: usize = 1024 * 1024;
 const FAULTS_MAX: usize = 8;
 
 /// Builds the report. It may wait for a compilation.
-pub(super) fn report(activation: &Activation, state: &NodeState) -> HealthReport {
+pub(super) fn report(
+    activation: &Activation,
+    state: &NodeState,
+    only_clusters: bool,
+) -> HealthReport {
     let mut reports = Reports::default();
-    for (api, traffic) in state.traffic.sums() {
-        reports.of(&api).traffic = Some(traffic);
-    }
-    reports.add_serving_faults(activation);
     reports.add_clusters(activation);
-    let rejections = activation.rejections().borrow().clone();
-    for rejection in rejections.iter().flat_map(|(_, all)| all) {
-        reports.add_rejection(rejection, activation);
-    }
-    reports.add_stale_secrets(activation);
-    reports.add_key_faults(activation);
-    for source in activation.data_planes().watched() {
-        reports.add_endpoints(&*source);
+    if !only_clusters {
+        reports.add_traffic_and_faults(activation, state);
     }
     let mut apis = Vec::from_iter(reports.0.into_values());
     apis.sort_by_key(|api| {
@@ -97,12 +91,29 @@ impl Reports {
         }
     }
 
+    fn add_traffic_and_faults(&mut self, activation: &Activation, state: &NodeState) {
+        for (api, traffic) in state.traffic.sums() {
+            self.of(&api).traffic = Some(traffic);
+        }
+        self.add_serving_faults(activation);
+        let rejections = activation.rejections().borrow().clone();
+        for rejection in rejections.iter().flat_map(|(_, all)| all) {
+            self.add_rejection(rejection, activation);
+        }
+        self.add_stale_secrets(activation);
+        self.add_key_faults(activation);
+        for source in activation.data_planes().watched() {
+            self.add_endpoints(&*source);
+        }
+    }
+
     fn add_clusters(&mut self, activation: &Activation) {
         for plane in activation.data_planes().iter() {
             for (api, cluster) in plane.clusters() {
                 self.of(&api).cluster = Some(ActiveCluster {
                     endpoint: cluster.endpoint,
                     cluster_id: shorten(&cluster.cluster_id.unwrap_or_default()),
+                    changed_ms: cluster.changed_ms,
                 });
             }
         }

@@ -72,7 +72,8 @@ async fn start(mut view: ViewSigner) -> Outcome<(TempDir, Node, Edge)> {
 }
 
 async fn report(node: &Node, id: &str) -> Outcome<ApiReport> {
-    let answer::Kind::Health(health) = node.query(ask::Kind::Health(HealthAsk {})).await? else {
+    let answer::Kind::Health(health) = node.query(ask::Kind::Health(HealthAsk::default())).await?
+    else {
         return Err("not a health report".into());
     };
     let found = health.apis.into_iter().find(|api| api.api_id == id);

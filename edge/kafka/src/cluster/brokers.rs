@@ -7,9 +7,10 @@ use std::{
 };
 
 use ahash::RandomState;
-use tidegate_kafka_codec::Text;
+use tidegate_edge_core::clock::now_ms;
+use tidegate_kafka_codec::{Struct, Text};
 
-use super::{ApiVersions, bootstrap::Bootstrap, state::Address};
+use super::{ApiVersions, bootstrap::Bootstrap, identity::IdChanges, state::Address};
 
 /// Maximum number of cached brokers; bounds what responses can add, and real clusters have far
 /// fewer.
@@ -24,8 +25,9 @@ pub(super) struct Brokers {
     states: HashMap<Address, BrokerState, RandomState>,
     /// Cached API versions common to all brokers; cleared on any change.
     common: Option<Arc<ApiVersions>>,
-    /// The cluster ID, once an authenticated connection has seen it.
+    /// The cluster ID, once an authenticated connection has seen it. `None` while the brokers disagree.
     cluster_id: Option<Text>,
+    pub(super) id_changes: IdChanges,
     /// Whether one of the edge's own `Metadata` requests has succeeded.
     pub(super) has_metadata: bool,
 }
@@ -50,6 +52,7 @@ impl Brokers {
             states: HashMap::default(),
             common: None,
             cluster_id: None,
+            id_changes: IdChanges::default(),
             has_metadata: false,
         }
     }
@@ -78,15 +81,26 @@ impl Brokers {
         self.cluster_id.as_deref()
     }
 
-    /// Sets the cluster ID.
-    pub(super) fn set_cluster_id(&mut self, cluster: &str) {
-        if self.cluster_id.as_deref() == Some(cluster) {
+    /// Caches and returns the cluster ID of a `Metadata` response, if it has one that identifies the cluster.
+    pub(super) fn learn_id<'a>(&mut self, metadata: &'a Struct) -> Option<&'a str> {
+        let id = metadata.text("ClusterId").filter(|it| !it.is_empty())?;
+        let listed = metadata.structs("Brokers");
+        let listed = listed.filter_map(|it| Some((it.text("Host")?.to_owned(), it.int("Port")?)));
+        self.id_changes
+            .record(id, listed.take(BROKERS_MAX).collect(), now_ms());
+        let id = (!self.id_changes.are_mixed()).then_some(id);
+        self.set_cluster_id(id);
+        id
+    }
+
+    fn set_cluster_id(&mut self, cluster: Option<&str>) {
+        if self.cluster_id.as_deref() == cluster {
             return;
         }
         if self.cluster_id.is_some() {
             self.bootstrap.forget_ids();
         }
-        let cluster = Some(Text::from_string(cluster.to_owned()));
+        let cluster = cluster.map(|it| Text::from_string(it.to_owned()));
         for state in self.states.values_mut() {
             if let Some(versions) = &mut state.versions {
                 Arc::make_mut(versions).cluster.clone_from(&cluster);

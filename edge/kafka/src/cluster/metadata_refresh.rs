@@ -201,14 +201,15 @@ pub(crate) async fn find_brokers(
     Ok(())
 }
 
-/// Returns the cluster ID that the broker of a connection reports, if any.
+/// Caches and returns the cluster ID that the broker of a connection reports, if any.
 pub(crate) async fn fetch_cluster_id(
+    cluster: &Cluster,
     versions: &ApiVersions,
     connection: &mut impl RoundTrip,
 ) -> Result<Option<String>, RefreshError> {
     let (_, last) = versions.versions(ApiKey::METADATA).unwrap_or_default();
     let body = fetch_metadata(connection, last.min(METADATA_VERSION), Vec::new()).await?;
-    Ok(body.text("ClusterId").map(str::to_owned))
+    Ok(cluster.learn_id(&body).map(str::to_owned))
 }
 
 /// Caches a `Metadata` response. Returns the ID of the broker at `address`, which sent it, if it
@@ -226,8 +227,7 @@ fn apply_metadata(brokers: &mut Brokers, metadata: &Struct, address: &Address) -
     }
     brokers.retain(&nodes);
     brokers.has_metadata = true;
-    if let Some(id) = metadata.text("ClusterId") {
-        brokers.set_cluster_id(id);
+    if let Some(id) = brokers.learn_id(metadata) {
         // A bootstrap server may have been down when it was added.
         let listed = Vec::from_iter(nodes.iter().filter_map(|node| brokers.address(*node)));
         for member in listed.iter().chain([address]) {

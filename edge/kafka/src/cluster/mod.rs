@@ -8,6 +8,7 @@ mod certificates;
 mod connection;
 mod controller_defaults;
 mod discovery;
+mod identity;
 mod metadata_refresh;
 mod monitor;
 mod settings;

@@ -4,7 +4,7 @@ use std::{
     collections::HashMap,
     sync::{
         Arc,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use tidegate_edge_core::{compile::ApiRejection, data_plane::ServingFault, endpoint::deploy_text};
 use tidegate_edge_kafka_client::login::Login;
 use tidegate_expression::Scope;
-use tidegate_kafka_codec::Text;
+use tidegate_kafka_codec::{Struct, Text};
 use tidegate_model::api::{KafkaEndpointConfiguration, bootstrap_servers};
 use tidegate_policy::KafkaTopicSetting;
 use tokio::sync::{Notify, watch};
@@ -43,6 +43,8 @@ pub(crate) struct Cluster {
     lineage: u64,
     /// Whether its bootstrap servers come from an expression, and so can change without a deployment.
     pub(crate) has_expression: bool,
+    /// Whether it has issued a producer ID that leaves no room for a tag.
+    pub(crate) has_large_producer_ids: AtomicBool,
     /// `None` without TLS.
     pub(super) certificates: Option<Arc<Certificates>>,
     pub(super) login: Login,
@@ -109,6 +111,7 @@ impl Cluster {
             brokers: Mutex::new(brokers),
             lineage: previous.map_or_else(rand::random, |it| it.lineage),
             has_expression,
+            has_large_producer_ids: AtomicBool::new(false),
             round_robin: AtomicUsize::new(rand::random_range(0..1024)),
             topics: Mutex::default(),
             settings: Mutex::default(),
@@ -151,7 +154,7 @@ impl Cluster {
 
     /// Whether a broker has told the cluster's ID, or has sent metadata without one.
     pub(crate) fn is_identified(&self) -> bool {
-        self.id().is_some() || self.brokers.lock().has_metadata
+        self.id().is_some() || self.has_mixed_ids() || self.brokers.lock().has_metadata
     }
 
     /// Waits briefly until it [is identified](Self::is_identified), and returns whether it is.
@@ -165,9 +168,14 @@ impl Cluster {
         self.brokers.lock().cluster_id().map(str::to_owned)
     }
 
-    /// Caches the cluster's ID.
-    pub(crate) fn learn_id(&self, id: &str) {
-        self.brokers.lock().set_cluster_id(id);
+    /// Caches and returns the cluster's ID, if a `Metadata` response tells it.
+    pub(crate) fn learn_id<'a>(&self, metadata: &'a Struct) -> Option<&'a str> {
+        self.brokers.lock().learn_id(metadata)
+    }
+
+    /// Whether its brokers report different cluster IDs. It then counts as a cluster without one.
+    pub(crate) fn has_mixed_ids(&self) -> bool {
+        self.brokers.lock().id_changes.are_mixed()
     }
 
     /// Whether a broker with this ID is known.

@@ -10,7 +10,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use tidegate_edge_core::clock::now_ms;
-use tidegate_model::ProducerTags;
+use tidegate_model::{KnownCluster, ProducerTags};
 
 use crate::limits::STALE_METADATA_PERIOD;
 
@@ -40,6 +40,8 @@ pub(crate) struct LastCluster {
     had_tags: bool,
     /// When `id` replaced another one. Unlike `switched_ms`, it ignores new addresses of the same cluster.
     replaced_ms: Option<u64>,
+    /// When this edge itself saw that. It is reported to the control plane, so a restart must not change it.
+    pub(super) changed_ms: Option<u64>,
 }
 
 impl LastCluster {
@@ -78,6 +80,18 @@ impl ClusterHistory {
         self.0.get(api)
     }
 
+    /// Begins the history of an API with what other edges have seen.
+    pub(super) fn inherit(&mut self, api: &str, known: &KnownCluster) {
+        let last = self.0.entry(api.to_owned()).or_default();
+        last.id = Some(known.id.clone());
+        last.fences_untagged = known.fences_untagged;
+        last.replaced_ms = known.changed_ms.map(restart_if_recent);
+        // Otherwise the edge is already following the announcement of that switch.
+        if known.changed_ms > last.switched_ms {
+            last.switched_ms = last.replaced_ms;
+        }
+    }
+
     /// Takes what the active version of an API knows. Returns true if any of it is new.
     pub(super) fn record(
         &mut self,
@@ -86,7 +100,7 @@ impl ClusterHistory {
         switched_ms: Option<u64>,
         tags: ProducerTags,
     ) -> bool {
-        let id = id.map(|it| String::from_iter(it.chars().take(ID_CHARACTERS_MAX)));
+        let id = id.map(|it| shorten_id(&it));
         let last = self.0.entry(api.to_owned()).or_default();
         let has_tags = tags != ProducerTags::Off;
         let is_toggled = std::mem::replace(&mut last.had_tags, has_tags) != has_tags;
@@ -108,6 +122,7 @@ impl ClusterHistory {
             );
             // Connections notice a switch by a different time.
             last.switched_ms = Some(now_ms()).max(last.switched_ms.map(|it| it.saturating_add(1)));
+            last.changed_ms = last.switched_ms;
         }
         last.fences_untagged = match tags {
             ProducerTags::Off | ProducerTags::Issued => last.id.is_some(),
@@ -124,6 +139,10 @@ impl ClusterHistory {
             self.0.retain(|api, _| is_served(api));
         }
     }
+}
+
+pub(super) fn shorten_id(id: &str) -> String {
+    String::from_iter(id.chars().take(ID_CHARACTERS_MAX))
 }
 
 /// Returns the time of a switch for an edge that learns of it now. Clients may have been waiting for this edge, so a

@@ -10,10 +10,11 @@ use std::{
 use arc_swap::{ArcSwap, Guard};
 use parking_lot::Mutex;
 use tidegate_edge_core::clock::now_ms;
+use tidegate_model::KnownCluster;
 use tokio::sync::{Notify, watch};
 
 use super::{
-    history::{ClusterHistory, LastCluster},
+    history::{ClusterHistory, LastCluster, shorten_id},
     ports::Ports,
 };
 use crate::{
@@ -89,12 +90,16 @@ impl KafkaLive {
 
     /// Returns a new version of the API, if it lacks a switch that the history has.
     fn record(&self, history: &mut ClusterHistory, api: &KafkaApi) -> Option<KafkaApi> {
-        if history.record(
-            api.id.as_str(),
-            api.cluster.id(),
-            api.switched_ms,
-            api.producer_tags,
-        ) {
+        let id = api.cluster.id();
+        if history
+            .get(api.id.as_str())
+            .is_none_or(|it| it.id.is_none())
+            && let Some(known) = id.as_deref().and_then(|id| missed_switch(api, id))
+        {
+            history.inherit(api.id.as_str(), known);
+            self.history_changed.notify_one();
+        }
+        if history.record(api.id.as_str(), id, api.switched_ms, api.producer_tags) {
             self.history_changed.notify_one();
         }
         let switched_ms = history.get(api.id.as_str())?.switched_ms;
@@ -149,4 +154,18 @@ impl KafkaLive {
     pub(crate) fn changes(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }
+}
+
+/// Returns the cluster that other edges have last reported, if it shows a switch to the cluster `id`.
+fn missed_switch<'a>(api: &'a KafkaApi, id: &str) -> Option<&'a KnownCluster> {
+    let id = shorten_id(id);
+    let known = api
+        .known_clusters
+        .last_used(&api.tenant, &api.region, &id)?;
+    let has_switched = match known.id == id {
+        true => known.changed_ms.is_some(),
+        // Older edges report nothing, and may always have used this cluster.
+        false => api.tags_producers() || api.switched_ms.is_some(),
+    };
+    has_switched.then_some(known)
 }

@@ -20,7 +20,8 @@ use tidegate_edge_core::{
     spans::ApiTracing,
 };
 use tidegate_model::{
-    ApiId, ApiObject, ConfigSnapshot, ObjectKind, ProducerTags, SharedObjects, SubscriptionObject,
+    ApiId, ApiObject, ConfigSnapshot, KnownClusters, ObjectKind, ProducerTags, SharedObjects,
+    SubscriptionObject,
     api::{Api, ApiKind, KafkaListener, Listener, NATIVE_KAFKA},
 };
 
@@ -94,6 +95,8 @@ pub struct KafkaApi {
     /// Like `switched_ms`, but without the removal of servers from a cluster whose ID the edge knew.
     pub(crate) rejoin_ms: Option<u64>,
     pub(crate) producer_tags: ProducerTags,
+    /// What all edges have reported to the control plane.
+    pub(crate) known_clusters: KnownClusters,
     /// The time of the last switch according to the control plane.
     published_switch_ms: Option<u64>,
     /// The time of a move that the edge has only assumed, because it started later.
@@ -104,6 +107,8 @@ pub struct KafkaApi {
     endpoint: Arc<str>,
     /// The edge's tenant; empty without one.
     pub(crate) tenant: Box<str>,
+    /// The edge's region; empty without one.
+    pub(super) region: Box<str>,
     /// Whether its connections are written to the access log.
     pub(crate) is_logged: bool,
     /// Whether it opts in to tracing.
@@ -127,10 +132,12 @@ pub struct KafkaApi {
 impl KafkaApi {
     /// Describes the cluster in use.
     #[must_use]
-    pub fn active_cluster(&self) -> ActiveCluster {
+    pub fn active_cluster(&self, live: &KafkaLive) -> ActiveCluster {
+        let last = live.check_cluster(self.id.as_str());
         ActiveCluster {
             endpoint: self.endpoint.to_string(),
-            cluster_id: self.cluster.id(),
+            cluster_id: self.cluster.id().and(last.id),
+            changed_ms: last.changed_ms,
         }
     }
 
@@ -147,9 +154,7 @@ impl KafkaApi {
 
     /// Whether its clients may come from another cluster, or go to one.
     pub(crate) fn has_other_clusters(&self) -> bool {
-        self.endpoint_count > 1
-            || self.switched_ms.is_some()
-            || (self.cluster.has_expression && self.tags_producers())
+        self.endpoint_count > 1 || self.switched_ms.is_some()
     }
 
     pub(crate) fn tags_producers(&self) -> bool {
@@ -196,6 +201,7 @@ impl KafkaApi {
         let times = shared.switch_times.get(self.id.as_str());
         self.published_switch_ms = times.and_then(|it| it.of(&self.tenant));
         self.producer_tags = times.map(|it| it.producer_tags).unwrap_or_default();
+        self.known_clusters = times.map(|it| it.clusters.clone()).unwrap_or_default();
         self.missed_move_ms =
             previous.map_or_else(|| self.assumed_move_ms(live), |it| it.missed_move_ms);
         let unseen = match previous {
@@ -448,11 +454,13 @@ fn compile_api(
             switched_ms: None,
             rejoin_ms: None,
             producer_tags: ProducerTags::Off,
+            known_clusters: KnownClusters::default(),
             published_switch_ms: None,
             missed_move_ms: None,
             endpoint_count: api.kafka_endpoints().count(),
             endpoint,
             tenant: node.tenant.as_deref().unwrap_or_default().into(),
+            region: node.region.as_deref().unwrap_or_default().into(),
             is_logged: api.analytics.enabled,
             is_traced: ApiTracing::of(api, Arc::default()).is_some(),
             access: Arc::new(access),

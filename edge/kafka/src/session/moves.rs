@@ -24,7 +24,9 @@ impl Server {
     ) -> Result<(), CloseReason> {
         let (id, cluster) = (api.id.as_str(), &api.cluster);
         if !cluster.is_identified()
-            && (api.has_other_clusters() || self.live.check_cluster(id).id.is_some())
+            && (api.has_other_clusters()
+                || !api.known_clusters.all().is_empty()
+                || self.live.check_cluster(id).id.is_some())
         {
             let is_identified = match cluster.login().has_own_credentials() {
                 true => cluster.identify().await,

@@ -57,6 +57,11 @@ pub(crate) fn is_transactional(head: &RequestHead, frame: &Bytes) -> bool {
     }
 }
 
+/// Whether the producer ID of a broker's response leaves no room for a tag. Such an ID can look like a tagged one.
+pub(crate) fn has_large_id(response: &Struct) -> bool {
+    response.int("ProducerId") > Some(ID)
+}
+
 impl ProducerTag {
     pub(crate) fn of(cluster_id: Option<&str>) -> Self {
         Self(digest(cluster_id.unwrap_or_default().bytes()) & DIGEST)

@@ -10,7 +10,7 @@ use tidegate_kafka_codec::{
     records::{Compression, NewBatch, Record},
     response,
 };
-use tidegate_model::{ProducerTags, SharedObjects, SwitchTimes};
+use tidegate_model::{KnownCluster, ProducerTags, SharedObjects, SwitchTimes};
 use tidegate_testkit::kafka::own_address;
 use tokio::net::TcpListener;
 
@@ -50,7 +50,11 @@ fn with_servers(servers: &str) -> Json {
 }
 
 fn start(api: Json, history: Option<&Path>) -> Edge {
-    Edge::start_as(&[api], None, |parts| {
+    start_with(&[api], history)
+}
+
+fn start_with(apis: &[Json], history: Option<&Path>) -> Edge {
+    Edge::start_as(apis, None, |parts| {
         parts.limits = KafkaLimits {
             rejoin_period: Duration::MAX,
             ..KafkaLimits::default()
@@ -63,8 +67,23 @@ fn start(api: Json, history: Option<&Path>) -> Edge {
 
 /// Deploys with what the control plane publishes if no edge is older.
 fn deploy_with_tags(edge: &Edge, api: Json, announces_switch: bool) {
-    let mut times =
-        SwitchTimes::default().after(std::iter::empty(), |_| announces_switch, now_ms());
+    let times = SwitchTimes::default().after(std::iter::empty(), |_| announces_switch, now_ms());
+    deploy_with_times(edge, api, times);
+}
+
+/// Deploys with a cluster that other edges have reported.
+fn deploy_with_known(edge: &Edge, broker: &Broker, id: &str, changed_ms: Option<u64>) {
+    let mut times = SwitchTimes::default();
+    times.clusters.add(&KnownCluster {
+        id: id.to_owned(),
+        changed_ms,
+        fences_untagged: changed_ms.is_some(),
+        ..KnownCluster::default()
+    });
+    deploy_with_times(edge, api(&[broker]), times);
+}
+
+fn deploy_with_times(edge: &Edge, api: Json, mut times: SwitchTimes) {
     times.producer_tags = ProducerTags::Issued;
     let shared = SharedObjects {
         switch_times: [("orders".to_owned(), times)].into(),
@@ -236,7 +255,7 @@ async fn a_transactional_producer_can_use_any_edge_but_only_its_own_cluster() {
             None => assert_eq!(get(&sent, RECORDS), batch(3)),
         }
     }
-    let elsewhere = start(api(&[&other]), None);
+    let elsewhere = start(api(&[&other, &own]), None);
     assert_fenced(&elsewhere, &mut other, id).await;
 }
 
@@ -279,7 +298,7 @@ async fn after_a_switch_without_tags_a_producer_cannot_write_as_its_successor() 
 }
 
 #[tokio::test]
-async fn with_an_old_broker_only_a_producer_that_began_after_the_switch_commits() {
+async fn after_a_switch_an_old_broker_gets_no_transaction_until_tags_turn_on() {
     let directory = tempfile::tempdir().unwrap();
     let history = directory.path().join("history");
     let (old, mut new) = (cluster("first").await, cluster("second").await);
@@ -288,13 +307,64 @@ async fn with_an_old_broker_only_a_producer_that_began_after_the_switch_commits(
     until_saved(&history, "first").await;
     edge.deploy(&[api(&[&new])]);
     until_saved(&history, "second").await;
-    let mut connection = Connection::open(&edge, &mut new).await;
-    assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
-    assert_eq!(issued_id(&mut connection, END, 3).await, 3);
+    assert_fenced(&edge, &mut new, 3).await;
 
-    // The former cluster has issued the same ID.
-    let mut former = Connection::open(&edge, &mut new).await;
-    assert_request_is_fenced(&mut former, END, 3).await;
+    deploy_with_tags(&edge, api(&[&new]), false);
+    let mut connection = Connection::open(&edge, &mut new).await;
+    let successor = issued_id(&mut connection, INIT, -1).await;
+    assert_eq!(issued_id(&mut connection, END, successor).await, successor);
+    assert_fenced(&edge, &mut new, 3).await;
+}
+
+#[tokio::test]
+async fn a_new_edge_follows_a_switch_that_only_the_reports_of_others_show() {
+    for (known, changed_ms) in [("first", None), ("second", Some(now_ms()))] {
+        let (directory, mut broker) = (tempfile::tempdir().unwrap(), cluster("second").await);
+        let history = directory.path().join("history");
+        let edge = start_with(&[], Some(&history));
+        deploy_with_known(&edge, &broker, known, changed_ms);
+        until_saved(&history, "second").await;
+        assert_fenced(&edge, &mut broker, 3).await;
+        assert_fetch_waits(&edge).await;
+        // It reports only a switch that the control plane lacks.
+        let report = edge
+            .live
+            .load()
+            .api("orders")
+            .unwrap()
+            .active_cluster(&edge.live);
+        assert_eq!(report.changed_ms.is_some(), changed_ms.is_none());
+    }
+}
+
+#[tokio::test]
+async fn an_edge_that_knows_its_cluster_ignores_the_reports_of_others() {
+    let (directory, mut broker) = (tempfile::tempdir().unwrap(), cluster("first").await);
+    let history = directory.path().join("history");
+    let edge = start_with(&[], Some(&history));
+    deploy_with_known(&edge, &broker, "first", None);
+    until_saved(&history, "first").await;
+    for known in ["first", "second"] {
+        deploy_with_known(&edge, &broker, known, Some(now_ms()));
+        assert_no_switch(&edge, &mut broker).await;
+    }
+}
+
+#[tokio::test]
+async fn transactions_work_with_large_producer_ids_and_without_a_cluster_id() {
+    for cluster_id in ["first", ""] {
+        let mut broker = cluster(cluster_id).await;
+        let edge = start(api(&[&broker]), None);
+        deploy_with_tags(&edge, api(&[&broker]), false);
+        let mut connection = Connection::open(&edge, &mut broker).await;
+        for id in [3, 1 << 50, 0x2345_6789_abcd_ef01, i64::MAX] {
+            let respond = |body: &mut Struct| body.set("ProducerId", Value::Int(id));
+            let (_, body) = connection.exchange(INIT, |it| fill(it, -1), respond).await;
+            let seen = body.int("ProducerId").unwrap();
+            let (sent, _) = connection.exchange(END, |it| fill(it, seen), |_| {}).await;
+            assert_eq!(sent.int("ProducerId"), Some(id));
+        }
+    }
 }
 
 #[tokio::test]
@@ -336,14 +406,14 @@ async fn a_producer_outlasts_tags_turning_on_and_off_unless_its_records_could_be
 }
 
 #[tokio::test]
-async fn with_tags_the_idempotent_producers_of_any_api_get_unique_ids() {
+async fn with_tags_the_idempotent_producers_of_a_plain_api_keep_their_ids() {
     let mut broker = cluster("first").await;
     let edge = start(api(&[&broker]), None);
     deploy_with_tags(&edge, api(&[&broker]), false);
     let mut connection = Connection::open(&edge, &mut broker).await;
     let ask = |body: &mut Struct| body.set("TransactionalId", Value::Null);
     let (_, body) = connection.exchange(INIT, ask, |_| {}).await;
-    assert!(body.int("ProducerId") >= Some(1 << 62));
+    assert!(body.int("ProducerId") < Some(1 << 62));
 }
 
 #[tokio::test]

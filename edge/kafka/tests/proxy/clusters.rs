@@ -183,7 +183,13 @@ async fn the_order_of_endpoints_switches_the_cluster_in_both_directions() {
     let edge = Edge::start(&[api(&brokers.each_ref())], None, KafkaLimits::default());
     for _ in 0..3 {
         let mut connection = Connection::open(&edge, &mut brokers[0]).await;
-        let active = || edge.live.load().api("orders").unwrap().active_cluster();
+        let active = || {
+            edge.live
+                .load()
+                .api("orders")
+                .unwrap()
+                .active_cluster(&edge.live)
+        };
         assert_eq!(active().endpoint, brokers[0].address.port().to_string());
         until(|| match active().cluster_id.as_deref() {
             Some("scripted") => Ok(()),
@@ -348,7 +354,7 @@ pub(crate) async fn assert_commit_is_fenced(edge: &Edge, broker: &mut Broker) {
 }
 
 #[tokio::test]
-async fn without_tags_only_producers_that_can_switch_get_ids_of_the_edge() {
+async fn only_producers_that_can_switch_get_ids_of_the_edge() {
     let (mut broker, standby) = (Broker::start().await, Broker::start().await);
     let (one, two) = (api(&[&broker]), api(&[&broker, &standby]));
     let transactional = Value::from("payments".to_owned());

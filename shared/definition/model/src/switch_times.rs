@@ -7,6 +7,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::known_clusters::KnownClusters;
+
 /// The times of one API, in Unix milliseconds.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -16,6 +18,8 @@ pub struct SwitchTimes {
     others: Option<u64>,
     /// It applies to all tenants.
     pub producer_tags: ProducerTags,
+    /// They also show the switches by a secret, a fetched value or DNS.
+    pub clusters: KnownClusters,
 }
 
 /// Whether the IDs of transactional producers record their cluster. The control plane decides that, because a producer
@@ -40,6 +44,14 @@ impl SwitchTimes {
     #[must_use]
     pub fn of(&self, tenant: &str) -> Option<u64> {
         self.tenants.get(tenant).copied().unwrap_or(self.others)
+    }
+
+    /// Changes the tags. If they turn off, an older edge has joined, whose producers have none in any cluster.
+    pub fn set_producer_tags(&mut self, tags: ProducerTags) {
+        if tags == ProducerTags::Off && self.producer_tags != tags {
+            self.clusters.admit_untagged();
+        }
+        self.producer_tags = tags;
     }
 
     /// Whether any tenant has ever switched.
@@ -68,6 +80,7 @@ impl SwitchTimes {
             tenants,
             others,
             producer_tags: self.producer_tags,
+            clusters: self.clusters.clone(),
         }
     }
 }

@@ -62,7 +62,7 @@ pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 5], Adm
                 Severity::Notice,
                 FindingCode::TopicsCanMove,
                 format!("the topics of these APIs can move without a deployment: {apis}"),
-                "before such a value changes, stop consumers without a group, and reset their offsets; if it names the cluster, keep the data directories of edges, or restart all consumers afterwards",
+                "before such a value changes, stop consumers without a group, and reset their offsets",
             )
         }),
     ])

@@ -83,7 +83,7 @@ async fn report(
         return Err(QueryError::NotConnected);
     }
     let deadline = end.min(Instant::now() + QUERY_TIMEOUT);
-    let query = ask::Kind::Health(HealthAsk {});
+    let query = ask::Kind::Health(HealthAsk::default());
     match directory
         .query(node, &edge.edge_id, query, deadline)
         .await?

@@ -370,6 +370,7 @@ fn on_cluster([region, tenant, endpoint, id]: [&str; 4]) -> Reported {
     report.as_mut().unwrap().apis[0].cluster = Some(ActiveCluster {
         endpoint: endpoint.to_owned(),
         cluster_id: id.to_owned(),
+        changed_ms: None,
     });
     (edge, report)
 }

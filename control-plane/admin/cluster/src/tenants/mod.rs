@@ -1,5 +1,6 @@
 //! The tenants of edges: whether the endpoints of APIs fit them, and when they have switched Kafka clusters.
 
+mod cluster_reports;
 mod ignored;
 mod notices;
 mod older_edges;
@@ -7,9 +8,10 @@ mod producer_tags;
 mod switch_times;
 
 pub use self::{
+    cluster_reports::ClusterReports,
     ignored::apis_with_ignored_tenants,
     notices::EndpointTenants,
     older_edges::SwitchOnOlderEdges,
-    producer_tags::{apis_without_producer_tags, follow_older_edges, update_producer_tags},
+    producer_tags::{apis_without_producer_tags, follow_edges, update_switch_times},
     switch_times::PublishSwitchTimes,
 };

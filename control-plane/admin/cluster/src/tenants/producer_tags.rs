@@ -1,4 +1,4 @@
-//! Turns the [`ProducerTags`] of Kafka APIs on and off as older edges leave and join, without a deployment.
+//! Turns the [`ProducerTags`] of Kafka APIs on and off as older edges leave and join, and remembers the clusters that edges report.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,10 +17,11 @@ use tidegate_state::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::older_edges::may_serve_as_older;
+use super::{cluster_reports::ClusterReports, older_edges::may_serve_as_older};
 
 const ACTOR: &str = "producer-tags";
 const INTERVAL: Duration = Duration::from_secs(2);
+const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The time that edges get to reconnect to a node that has started.
 const RECONNECT_PERIOD: Duration = Duration::from_secs(30);
@@ -37,18 +38,19 @@ struct Deployed {
     revision: u64,
 }
 
-/// Keeps the tags of all Kafka APIs up to date, while this node leads.
-pub async fn follow_older_edges(store: Store, edges: Arc<EdgeDirectory>) {
+/// Keeps the [`SwitchTimes`] of all Kafka APIs up to date, while this node leads.
+pub async fn follow_edges(store: Store, edges: Arc<EdgeDirectory>) {
     let started = Instant::now();
+    let mut queried = started;
     loop {
         sleep(INTERVAL).await;
         if !store.consensus().status().is_leader {
             continue;
         }
-        if let Err(error) = update(&store, &edges, started.elapsed() >= RECONNECT_PERIOD).await {
+        if let Err(error) = update(&store, &edges, started, &mut queried).await {
             tracing::warn!(
                 ?error,
-                "cannot update the producer tags of Kafka APIs; trying again"
+                "cannot update the producer tags and clusters of Kafka APIs; trying again"
             );
         }
     }
@@ -57,16 +59,25 @@ pub async fn follow_older_edges(store: Store, edges: Arc<EdgeDirectory>) {
 async fn update(
     store: &Store,
     edges: &EdgeDirectory,
-    have_reconnected: bool,
+    started: Instant,
+    queried: &mut Instant,
 ) -> Result<(), AdminError> {
-    if store.read_unbounded(deployed_apis).await?.is_empty() {
+    let apis = store.read_unbounded(updatable_apis).await?;
+    if apis.is_empty() {
         return Ok(());
+    }
+    let mut reports = ClusterReports::default();
+    if queried.elapsed() >= REPORT_INTERVAL {
+        let serves_kafka = |edge: &PeerEdge| apis.iter().any(|it| it.entitlement.includes(edge));
+        reports = ClusterReports::collect(edges, serves_kafka).await;
+        *queried = Instant::now();
     }
     let select = |it: &PeerEdge| may_serve_as_older(it).then(|| it.clone());
     let all = edges.filter_map_checked(select).await;
-    let is_complete = have_reconnected && all.is_some();
+    let is_complete = started.elapsed() >= RECONNECT_PERIOD && all.is_some();
     let older = all.unwrap_or_else(|| edges.filter_map_known(select));
-    let prepare = move |state: &dyn StateReader| update_producer_tags(state, &older, is_complete);
+    let prepare =
+        move |state: &dyn StateReader| update_switch_times(state, &older, is_complete, &reports);
     if !store.read_unbounded(prepare.clone()).await?.ops.is_empty() {
         let call = WriteCall::once(Call::internal(ACTOR, WRITE_TIMEOUT));
         store.write(&call, prepare).await?;
@@ -75,23 +86,26 @@ async fn update(
 }
 
 /// Prepares the next write that turns tags off where one of the `older` edges serves. If that list is complete, it also
-/// turns them on everywhere else. The write is empty if nothing changes.
-pub fn update_producer_tags(
+/// turns them on everywhere else. The write stores what is new in `reports`, and is empty if nothing changes.
+pub fn update_switch_times(
     state: &dyn StateReader,
     older: &[PeerEdge],
     is_complete: bool,
+    reports: &ClusterReports,
 ) -> Result<PreparedWrite, AdminError> {
     let mut write = PreparedWrite::default();
-    if query::feature_level(state)? < level::SWITCH_TIMES {
-        return Ok(write);
-    }
-    for mut api in deployed_apis(state)? {
+    for mut api in updatable_apis(state)? {
+        let before = api.times.clone();
+        reports.update(&api.environment, &api.id, &mut api.times.clusters);
         let has_older = older.iter().any(|edge| api.entitlement.includes(edge));
-        api.times.producer_tags = match api.times.producer_tags {
+        api.times.set_producer_tags(match before.producer_tags {
             ProducerTags::Off if is_complete && !has_older => ProducerTags::Issued,
             ProducerTags::Issued | ProducerTags::Required if has_older => ProducerTags::Off,
-            _ => continue,
-        };
+            unchanged => unchanged,
+        });
+        if api.times == before {
+            continue;
+        }
         // A deployment may announce a switch in the meantime.
         write.preconditions.push(Precondition {
             kind: ResourceKind::Live,
@@ -122,6 +136,13 @@ pub fn apis_without_producer_tags(state: &dyn StateReader) -> Result<Vec<String>
         }
     }
     Ok(found)
+}
+
+fn updatable_apis(state: &dyn StateReader) -> Result<Vec<Deployed>, AdminError> {
+    if query::feature_level(state)? < level::SWITCH_TIMES {
+        return Ok(Vec::new());
+    }
+    deployed_apis(state)
 }
 
 fn deployed_apis(state: &dyn StateReader) -> Result<Vec<Deployed>, AdminError> {

@@ -135,13 +135,13 @@ fn new_times(
     let named = Vec::from_iter(all.flat_map(|it| it.tenants()));
     let mut new = old.after(named.iter().copied(), moves, now_ms);
     let is_certain = named.iter().copied().map(Some).chain([None]).any(leaves);
-    new.producer_tags = if has_older_edges {
+    new.set_producer_tags(if has_older_edges {
         ProducerTags::Off
     } else if is_certain || old.producer_tags == ProducerTags::Required {
         ProducerTags::Required
     } else {
         ProducerTags::Issued
-    };
+    });
     Ok((new != old).then_some(new))
 }
 

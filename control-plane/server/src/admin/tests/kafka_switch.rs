@@ -6,8 +6,8 @@ use prost::Message as _;
 use serde_json::{Value, json};
 use tidegate_control_admin_apis::apis::state_change;
 use tidegate_control_admin_cluster::tenants::{
-    PublishSwitchTimes, SwitchOnOlderEdges, apis_with_ignored_tenants, apis_without_producer_tags,
-    update_producer_tags,
+    ClusterReports, PublishSwitchTimes, SwitchOnOlderEdges, apis_with_ignored_tenants,
+    apis_without_producer_tags, update_switch_times,
 };
 use tidegate_control_admin_core::{
     AdminError, Call, PendingWrite, PreparedWrite, WriteRule, lookup,
@@ -17,6 +17,7 @@ use tidegate_model::{ProducerTags, SwitchTimes, edge_requirement};
 use tidegate_proto::{
     admin::v1::{ApplyRequest, ApplyResult},
     raft::v1::PeerEdge,
+    report::v1::{ActiveCluster, ApiReport, HealthReport},
     sync::v1::{TenantSelector, Wave, Waves},
 };
 use tidegate_state::{
@@ -569,12 +570,13 @@ fn producers_get_tags_only_where_no_older_edge_serves_them() {
 
 #[test]
 fn tags_follow_the_level_and_the_older_edges_without_a_deployment() {
+    let reports = ClusterReports::default();
     let has_tags_after = |cluster: &mut Cluster, older: &[PeerEdge], is_complete: bool| {
-        let write = update_producer_tags(&cluster.state, older, is_complete).unwrap();
+        let write = update_switch_times(&cluster.state, older, is_complete, &reports).unwrap();
         if !write.ops.is_empty() {
             cluster.commit(ADMIN, write).unwrap();
         }
-        let next = update_producer_tags(&cluster.state, older, is_complete).unwrap();
+        let next = update_switch_times(&cluster.state, older, is_complete, &reports).unwrap();
         assert!(next.ops.is_empty());
         apis_without_producer_tags(&cluster.state)
             .unwrap()
@@ -595,6 +597,49 @@ fn tags_follow_the_level_and_the_older_edges_without_a_deployment() {
     cluster.deploy(ADMIN, &[orders("b")]).unwrap();
     assert!(!has_tags_after(&mut cluster, &older, false));
     assert_eq!(switch_times(&cluster), Some([Some(0); 3]));
+}
+
+#[test]
+fn reported_clusters_are_written_once_and_announce_no_switch() {
+    let mut reports = ClusterReports::default();
+    let edge = PeerEdge {
+        environment: ENV.as_str().to_owned(),
+        ..PeerEdge::default()
+    };
+    for (id, changed_ms) in [
+        ("one", None),
+        ("two", Some(7)),
+        ("two", Some(5)),
+        ("", None),
+    ] {
+        let apis = vec![ApiReport {
+            api_id: "orders".to_owned(),
+            cluster: Some(ActiveCluster {
+                cluster_id: id.to_owned(),
+                changed_ms,
+                ..ActiveCluster::default()
+            }),
+            ..ApiReport::default()
+        }];
+        reports.add(
+            &edge,
+            HealthReport {
+                apis,
+                ..HealthReport::default()
+            },
+        );
+    }
+    let update = |it: &Cluster| update_switch_times(&it.state, &[], true, &reports).unwrap();
+    let mut cluster = Cluster::new();
+    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
+    let write = update(&cluster);
+    cluster.commit(ADMIN, write).unwrap();
+    cluster.deploy(ADMIN, &[orders("a+b")]).unwrap();
+    assert!(update(&cluster).ops.is_empty());
+    let times = published(&cluster).unwrap();
+    let changes = Vec::from_iter(times.clusters.all().iter().map(|it| it.changed_ms));
+    assert_eq!(changes, [None, Some(7)]);
+    assert!(!times.has_switch());
 }
 
 #[test]

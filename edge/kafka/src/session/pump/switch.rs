@@ -1,6 +1,6 @@
 //! Applies [`crate::switch`] to the frames of a connection.
 
-use std::time::Duration;
+use std::{sync::atomic::Ordering, time::Duration};
 
 use bytes::Bytes;
 use tidegate_edge_kafka_client::login::RoundTrip;
@@ -15,8 +15,8 @@ use crate::{
     close_reason::CloseReason,
     cluster::resolve_topic_ids,
     switch::{
-        clear_assumed_epochs, hide_leader_epochs, reject_topic_ids, replace_producer_id,
-        translate_producer_ids,
+        clear_assumed_epochs, has_large_id, hide_leader_epochs, reject_topic_ids,
+        replace_producer_id, translate_producer_ids,
     },
 };
 
@@ -112,10 +112,16 @@ impl Pump<'_> {
     }
 
     fn adapt_producer_id(&self, pending: &PendingRequest, frame: &mut Bytes) {
+        if response_body(frame, pending.key, pending.version).is_ok_and(|it| has_large_id(&it)) {
+            let cluster = &self.advertised.api.cluster;
+            cluster
+                .has_large_producer_ids
+                .store(true, Ordering::Relaxed);
+        }
         let is_idempotent = pending.key == ApiKey::INIT_PRODUCER_ID
             && self.new_producer.get() == Some(pending.correlation);
         if is_idempotent {
-            if self.switch.is_some() || self.are_tags_on() {
+            if self.switch.is_some() {
                 edit_response(pending, frame, replace_producer_id);
             }
         } else if let Some(tag) = self.issued_tag() {
@@ -129,10 +135,11 @@ impl Pump<'_> {
         // Without a login of its own, the edge sees the cluster's ID only here.
         if pending.key == ApiKey::METADATA
             && let Ok(Some(id)) = peek_response(frame, pending.key, pending.version, "ClusterId")
-            && let Some(id) = id.as_text()
+            && let Some(id) = id.as_text().filter(|it| !it.is_empty())
             && api.cluster.id().as_deref() != Some(id)
+            && let Ok(body) = response_body(frame, pending.key, pending.version)
         {
-            api.cluster.learn_id(id);
+            api.cluster.learn_id(&body);
             self.server.live.check_cluster(api.id.as_str());
         }
         if matches!(pending.key, ApiKey::INIT_PRODUCER_ID | ApiKey::END_TXN) {

@@ -1,5 +1,7 @@
 //! Tags the transactional producers of a connection, and fences those that may be of another cluster.
 
+use std::sync::atomic::Ordering;
+
 use bytes::Bytes;
 use tidegate_edge_kafka_client::login::RoundTrip;
 use tidegate_kafka_codec::{
@@ -16,6 +18,8 @@ use crate::{
 
 /// The version of `AddPartitionsToTxn` with which a broker verifies that a batch belongs to a transaction (KIP-890).
 const VERIFICATION_VERSION: i16 = 4;
+const NO_PROTECTION: &str = "after a switch of clusters, brokers before Kafka 3.6 need producer tags: upgrade or stop \
+                             the edges before 0.3.0, and run `tidegate cluster raise-level`";
 
 impl Pump<'_> {
     /// Whether this is the connection's first transactional request, which needs [`Self::identify_cluster`].
@@ -32,11 +36,8 @@ impl Pump<'_> {
         let api = &self.advertised.api;
         let versions = api.cluster.api_versions(self.node).await;
         let versions = versions.ok_or(CloseReason::ClusterUnreachable)?;
-        let id = fetch_cluster_id(&versions, &mut connection).await;
+        let id = fetch_cluster_id(&api.cluster, &versions, &mut connection).await;
         let id = id.map_err(|_broken| CloseReason::ClusterBroken)?;
-        if let Some(id) = &id {
-            api.cluster.learn_id(id);
-        }
         if self.server.live.check_cluster(api.id.as_str()).switched_ms > api.switched_ms {
             return Err(CloseReason::Replaced);
         }
@@ -61,7 +62,7 @@ impl Pump<'_> {
     }
 
     /// Reads the newest configuration, so that no client has to reconnect when tags turn on or off.
-    pub(super) fn are_tags_on(&self) -> bool {
+    fn are_tags_on(&self) -> bool {
         let (own, routes) = (&self.advertised.api, self.server.live.load());
         routes.api(own.id.as_str()).unwrap_or(own).tags_producers()
     }
@@ -69,7 +70,7 @@ impl Pump<'_> {
     /// Returns the tag for a new producer. After a switch it gets one even beside older edges, because nothing else tells
     /// its batches from those of its predecessor.
     pub(super) fn issued_tag(&self) -> Option<ProducerTag> {
-        let own = self.transactions.get()?;
+        let own = self.current_transactions()?;
         (self.are_tags_on() || self.requires_tags(own)).then_some(own.tag)
     }
 
@@ -79,13 +80,16 @@ impl Pump<'_> {
         head: &RequestHead,
         frame: &Bytes,
     ) -> Option<RequestAction> {
-        let own = self.transactions.get()?;
+        let own = self.current_transactions()?;
         let (issuer, body) = Issuer::take(head, frame)?;
         let reason = match issuer {
+            Issuer::Untagged if self.lacks_protection(own) => NO_PROTECTION,
             Issuer::Untagged if self.requires_tags(own) || self.is_suspect_commit(own, &body) => {
                 "it began before a switch of clusters, or on an edge that issues no tags"
             }
             Issuer::Untagged => return None,
+            // The broker has either issued this ID as it is, or rejects the transaction.
+            Issuer::Tagged(tag) if tag != own.tag && !self.is_of_other_cluster(tag) => return None,
             Issuer::Tagged(tag) if tag != own.tag => "it began in another cluster",
             Issuer::Tagged(_) if !self.are_tags_safe(own) => {
                 "an edge before 0.3.0 may have forwarded its records with their tag"
@@ -96,7 +100,7 @@ impl Pump<'_> {
                 return Some(self.rewriter.borrow_mut().request(&head, frame));
             }
         };
-        tracing::info!(
+        tracing::warn!(
             client = %self.session.remote,
             tidegate.api.id = self.advertised.api.id.as_str(),
             reason,
@@ -107,6 +111,34 @@ impl Pump<'_> {
         let body = error_response(head.key, head.version, &body, code)?;
         let frame = response(head.key, head.version, head.correlation, &body);
         Some(RequestAction::Respond(frame))
+    }
+
+    fn current_transactions(&self) -> Option<Transactions> {
+        let mut own = self.transactions.get()?;
+        if self.advertised.api.cluster.has_mixed_ids() {
+            own.tag = ProducerTag::of(None);
+        }
+        Some(own)
+    }
+
+    /// Tells the tag of another cluster from the upper bits of a broker's own large ID.
+    fn is_of_other_cluster(&self, tag: ProducerTag) -> bool {
+        let api = &self.advertised.api;
+        let has_large_ids = api.cluster.has_large_producer_ids.load(Ordering::Relaxed);
+        let mut known = api.known_clusters.all().iter();
+        (api.has_other_clusters() && !has_large_ids)
+            || known.any(|it| ProducerTag::of(Some(it.id.as_str())) == tag)
+    }
+
+    /// Whether nothing can tell the batches of a former cluster's producer from those of its successor. The broker would
+    /// take the latter for retries, and drop them.
+    fn lacks_protection(&self, own: Transactions) -> bool {
+        let api = &self.advertised.api;
+        if api.switched_ms.is_none() || self.are_tags_safe(own) {
+            return false;
+        }
+        let last = self.server.live.check_cluster(api.id.as_str());
+        last.fences_untagged || last.may_have_split_transactions()
     }
 
     fn are_tags_safe(&self, own: Transactions) -> bool {

@@ -119,7 +119,7 @@ codes! {
         ProducerTagsOff = "PRODUCER_TAGS_OFF": "The transactional producers of a Kafka API get no tags, because an edge before 0.3.0 may serve it."
             => "Upgrade or stop such edges, and raise the feature level to 7, before the API switches clusters.",
         TopicsCanMove = "TOPICS_CAN_MOVE": "The topics of a Kafka API depend on a value that can change without a deployment, such as a token claim."
-            => "Before that value changes, stop consumers without a group, and reset their offsets. If it names the cluster, keep the data directories of edges, or restart all consumers afterwards.",
+            => "Before that value changes, stop consumers without a group, and reset their offsets.",
         SolaceVpnPort = "SOLACE_VPN_PORT": "An API names a Solace VPN, but may connect to the port of the default VPN."
             => "Put the VPN's AMQP port in the endpoint's `url`.",
         CertificateRevoked = "CERTIFICATE_REVOKED": "Edges serve a revoked certificate, because its replacement is not issued yet."

@@ -236,7 +236,7 @@ codes! {
         TenantWithoutEndpoint = "tenant-without-endpoint": "An edge receives an API whose endpoints are all for other tenants, so it cannot serve the API."
             => "Add the edge's tenant to `tenants`, or keep the API from the edge with sharding tags.",
         TopicsCanMove = "topics-can-move": "The topics of a Kafka API depend on a value that can change without a deployment, such as a token claim."
-            => "Treat each change of that value as a move: stop consumers without a group first, and reset their offsets. Set `onlyMapped` in a mapping that reads claims. If the value is in `bootstrapServers`, an edge with an empty data directory misses the switch: keep those directories, or restart all consumers after it.",
+            => "Treat each change of that value as a move: stop consumers without a group first, and reset their offsets. Set `onlyMapped` in a mapping that reads claims.",
         TopicsMoved = "topics-moved": "A deployment can make the topic names of running Kafka clients lead to other logs, where their offsets are wrong."
             => "Stop consumers without a group first, and reset their offsets. Commit offsets in the new logs for groups that must not follow `auto.offset.reset`. Deploy a new mapping or prefix to all edges at once.",
         UnconfirmedOwner = "unconfirmed-owner": "The group that owns an API has not confirmed its ownership."
