@@ -6,6 +6,7 @@
 pub(crate) mod certificates;
 mod cluster;
 pub(crate) mod gateway;
+mod interned;
 mod key;
 pub(crate) mod lenient;
 pub(crate) mod object;

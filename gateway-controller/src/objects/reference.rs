@@ -2,22 +2,22 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Key, ObjectKind};
+use super::{Key, ObjectKind, interned::Interned};
 
 /// Any reference of the standard. Absent fields stay absent, because a status repeats it exactly.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct Reference {
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub group: Option<String>,
+    pub group: Option<Interned>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<String>,
+    pub kind: Option<Interned>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub namespace: Option<String>,
+    pub namespace: Option<Interned>,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub section_name: Option<String>,
+    pub section_name: Option<Interned>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub port: Option<u16>,
 }
@@ -26,8 +26,8 @@ impl Reference {
     /// Returns a reference that has only a group and a kind.
     pub(crate) fn of_kind(kind: ObjectKind) -> Self {
         Self {
-            group: Some(kind.group().to_owned()),
-            kind: Some(kind.kind().to_owned()),
+            group: Some(kind.group().into()),
+            kind: Some(kind.kind().into()),
             ..Self::default()
         }
     }
@@ -42,7 +42,7 @@ impl Reference {
 
     /// Returns the target of a reference in the object `from`, unless it is of another kind.
     pub(crate) fn key(&self, kind: ObjectKind, from: &Key) -> Option<Key> {
-        let namespace = self.namespace.as_ref().unwrap_or(&from.namespace);
+        let namespace = self.namespace.as_deref().unwrap_or(&from.namespace);
         self.is(kind).then(|| Key::new(kind, namespace, &self.name))
     }
 
@@ -69,8 +69,9 @@ pub(crate) struct GrantSpec {
 impl ReferenceGrant {
     /// Returns whether this grant, which is in the namespace of `to`, permits the reference.
     pub(super) fn permits(&self, from: &Key, to: &Key) -> bool {
-        let is_source =
-            |it: &Reference| it.is(from.kind) && it.namespace.as_ref() == Some(&from.namespace);
+        let is_source = |it: &Reference| {
+            it.is(from.kind) && it.namespace.as_deref() == Some(from.namespace.as_str())
+        };
         let is_target =
             |it: &Reference| it.is(to.kind) && (it.name.is_empty() || it.name == to.name);
         self.spec.from.iter().any(is_source) && self.spec.to.iter().any(is_target)

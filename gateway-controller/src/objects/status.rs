@@ -2,20 +2,20 @@
 
 use serde::{Deserialize, Serialize, Serializer};
 
-use super::reference::Reference;
+use super::{interned::Interned, reference::Reference};
 
 pub(crate) const IP_ADDRESS: &str = "IPAddress";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(crate) struct Condition {
-    pub r#type: Box<str>,
+    pub r#type: Interned,
     pub status: ConditionStatus,
-    pub reason: Box<str>,
+    pub reason: Interned,
     pub message: Box<str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
-    pub last_transition_time: Box<str>,
+    pub last_transition_time: Interned,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,6 +98,6 @@ pub(crate) struct StatusEntry {
     pub parent_ref: Option<Reference>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ancestor_ref: Option<Box<Reference>>,
-    pub controller_name: String,
+    pub controller_name: Interned,
     pub conditions: Vec<Condition>,
 }

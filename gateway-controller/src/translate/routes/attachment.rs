@@ -31,8 +31,8 @@ pub(super) fn attach(
         let named = state.listeners.iter().filter(|it| {
             reference
                 .section_name
-                .as_ref()
-                .is_none_or(|name| *name == it.spec.name)
+                .as_deref()
+                .is_none_or(|name| name == it.spec.name)
                 && reference.port.is_none_or(|port| port == it.spec.port)
         });
         let known = parents.len();

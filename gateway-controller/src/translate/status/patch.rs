@@ -50,11 +50,11 @@ pub(super) fn merge_entries<'a>(
     let mut entries = Vec::from_iter(
         stored
             .iter()
-            .filter(|it| it.controller_name != controller)
+            .filter(|it| *it.controller_name != *controller)
             .cloned(),
     );
     for (mut entry, conditions) in ours {
-        controller.clone_into(&mut entry.controller_name);
+        entry.controller_name = controller.into();
         let old = position(&entry).map(|index| stored[index].conditions.as_slice());
         entry.conditions = conditions.merge(old.unwrap_or_default());
         entries.push(entry);

@@ -82,7 +82,7 @@ fn patch(
     let ignored = ignored_fields(&[("options", !policy.spec.options.is_empty())]);
     let ours = errors.into_iter().map(|(gateway, error)| {
         let reference = Reference {
-            namespace: Some(gateway.namespace),
+            namespace: Some(gateway.namespace.into()),
             name: gateway.name,
             ..Reference::of_kind(ObjectKind::Gateway)
         };
