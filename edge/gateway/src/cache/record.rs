@@ -21,8 +21,10 @@ use super::{
     seal::{OVERHEAD_BYTES, SealError, Sealer},
 };
 
-/// Plaintext size of one block.
+/// Maximum plaintext size of one block.
 const BLOCK_BYTES: usize = 256 * 1024;
+/// Changes are written once they reach this size. Sealing copies a block several times, and the allocator keeps that memory.
+const FLUSH_BYTES: usize = 16 * 1024;
 /// Maximum size of a header, which holds a trust domain, a view ID and a position.
 const HEADER_BYTES_MAX: usize = 16 * 1024;
 const CONTEXT: &[u8] = b"tidegate/cache/v1";
@@ -103,7 +105,7 @@ pub(crate) fn write_record(
         header: &encoded,
         number: 0,
     };
-    let mut plain = Vec::with_capacity(BLOCK_BYTES);
+    let mut plain = Vec::new();
     let mut count = 0;
     for change in changes {
         let change = StoredChange {
@@ -115,10 +117,11 @@ pub(crate) fn write_record(
             .encode_length_delimited(&mut plain)
             .map_err(|_full| RecordError::Malformed)?;
         count += 1;
-        while plain.len() >= BLOCK_BYTES {
-            let rest = plain.split_off(BLOCK_BYTES);
-            written += write_frame(file, &blocks.seal(KIND_CHANGES, &plain)?)?;
-            plain = rest;
+        if plain.len() >= FLUSH_BYTES {
+            for block in plain.chunks(BLOCK_BYTES) {
+                written += write_frame(file, &blocks.seal(KIND_CHANGES, block)?)?;
+            }
+            plain.clear();
         }
     }
     if !plain.is_empty() {

@@ -343,12 +343,21 @@ fn appends_after_restart() {
 
 #[test]
 fn restores_objects_larger_than_a_block() {
+    assert_restores(3, 700_000);
+}
+
+#[test]
+fn restores_small_objects_from_several_blocks() {
+    assert_restores(200, 400);
+}
+
+fn assert_restores(count: usize, size: usize) {
     let (view_signer, directory) = (ViewSigner::new(), TempDir::new().unwrap());
     let (mut cache, _) = view_signer
         .open(directory.path(), Arc::new(FileSystem))
         .unwrap();
     cache.store_keysets(&view_signer.chain).unwrap();
-    let (view, signed) = view_signer.view(1, 3, 700_000);
+    let (view, signed) = view_signer.view(1, count, size);
     let preparation = Preparation {
         view,
         signed,
