@@ -94,6 +94,9 @@ spec:
               value: {{ int $edge.drainDelaySeconds }}s
             - name: TIDEGATE_DRAIN_TIMEOUT
               value: {{ int $edge.drainTimeoutSeconds }}s
+            # The allocator would take a huge page before the edge can turn them off.
+            - name: MIMALLOC_ALLOW_THP
+              value: "0"
             {{- include "tidegate.env" $part | nindent 12 }}
           ports:
             - name: technical
