@@ -13,11 +13,12 @@ use tidegate_model::gateway::{Match, Rule, ValueMatch, compile_regex};
 
 use super::path::{PathMatcher, RequestPath};
 
-/// A request, with one interpretation of its path.
+/// A request, with one interpretation of its path and its method.
 pub(crate) struct MatchInput<'r> {
     pub(super) parts: &'r RequestParts,
     pub(super) host: &'r str,
     pub(super) path: RequestPath<'r>,
+    pub(super) method: &'r Method,
 }
 
 impl<'r> MatchInput<'r> {
@@ -27,13 +28,14 @@ impl<'r> MatchInput<'r> {
             parts,
             host,
             path: RequestPath::new(path),
+            method: &parts.method,
         }
     }
 
     fn has_method(&self, method: &Method, comparison: Comparison) -> bool {
-        let reads_as = |name: &str| self.parts.method.as_str().eq_ignore_ascii_case(name);
+        let reads_as = |name: &str| self.method.as_str().eq_ignore_ascii_case(name);
         match comparison {
-            Comparison::Standard | Comparison::Strict => self.parts.method == *method,
+            Comparison::Standard | Comparison::Strict => self.method == method,
             Comparison::Lenient => {
                 reads_as(method.as_str()) || (*method == Method::GET && reads_as("HEAD"))
             }
@@ -53,7 +55,7 @@ impl<'r> MatchInput<'r> {
 pub(super) enum Comparison {
     /// As written. Only the first value of a header or parameter counts, so that matches of different values share no request.
     Standard,
-    /// Any reading may match: of the path, of `HEAD` as `GET`, and of a repeated header or parameter.
+    /// Any reading may match: of the path, of `HEAD` as `GET`, of a repeated header or parameter, and of a list in a header.
     Lenient,
     /// As written, and every value of a repeated header or parameter must match.
     Strict,
@@ -122,10 +124,11 @@ impl Matcher {
             }
     }
 
-    /// Whether their paths or methods keep them from sharing a request.
-    pub(super) fn excludes(&self, other: &Self) -> bool {
+    /// Whether their paths or methods keep them from sharing a request. One that overrides its method has two.
+    pub(super) fn excludes(&self, other: &Self, input: &MatchInput<'_>) -> bool {
         let methods = self.method().zip(other.method());
-        methods.is_some_and(|(one, other)| one != other) || self.path.excludes(&other.path)
+        methods.is_some_and(|(one, other)| one != other && *input.method == input.parts.method)
+            || self.path.excludes(&other.path)
     }
 
     fn method(&self) -> Option<&Method> {
@@ -147,8 +150,10 @@ impl Condition {
                 input.has_method(method, comparison) || input.is_preflight_for(method)
             }
             Self::Header(name, expected) => {
-                let values = parts.headers.find_all(name).map(String::from_utf8_lossy);
-                expected.accepts(values, comparison)
+                let values = || parts.headers.find_all(name).map(String::from_utf8_lossy);
+                expected.accepts(values(), comparison)
+                    || (comparison == Comparison::Lenient
+                        && expected.accepts_list(&Vec::from_iter(values())))
             }
             Self::Query(name, expected) => {
                 let query = parts.uri.query().unwrap_or_default().as_bytes();
@@ -175,15 +180,29 @@ impl Expected {
         }
     }
 
+    fn is_match(&self, value: &str) -> bool {
+        match self {
+            Self::Exact(expected) => **expected == *value,
+            Self::Regex(regex) => regex.is_match(value),
+        }
+    }
+
+    /// A backend may split the lines of a header at commas, or join them.
+    fn accepts_list(&self, lines: &[Cow<'_, str>]) -> bool {
+        let mut items = lines.iter().flat_map(|it| it.split(','));
+        items.any(|it| self.is_match(it.trim()))
+            || (lines.len() > 1
+                && [",", ", "]
+                    .into_iter()
+                    .any(|it| self.is_match(&lines.join(it))))
+    }
+
     fn accepts<'v>(
         &self,
         values: impl Iterator<Item = Cow<'v, str>>,
         comparison: Comparison,
     ) -> bool {
-        let mut results = values.map(|value| match self {
-            Self::Exact(expected) => **expected == *value,
-            Self::Regex(regex) => regex.is_match(&value),
-        });
+        let mut results = values.map(|value| self.is_match(&value));
         match comparison {
             Comparison::Standard => results.next() == Some(true),
             Comparison::Lenient => results.any(|is_match| is_match),

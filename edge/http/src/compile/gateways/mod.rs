@@ -5,6 +5,7 @@ mod groups;
 mod host_index;
 mod keyless;
 mod matcher;
+mod method_override;
 mod path;
 mod port;
 mod route;

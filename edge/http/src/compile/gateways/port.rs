@@ -12,6 +12,7 @@ use tidegate_policy::alternative_interpretations;
 use super::{
     host_index::HostIndex,
     matcher::{Comparison, MatchInput},
+    method_override::method_overrides,
     route::{Candidate, CompiledRule, RuleApi},
 };
 use crate::compile::CompiledSnapshot;
@@ -49,7 +50,7 @@ impl Search<'_> {
             // block the other.
             Some(selected)
                 if self.is_other_api(candidate, selected)
-                    && !candidate.matcher.excludes(&selected.matcher) =>
+                    && !candidate.matcher.excludes(&selected.matcher, self.input) =>
             {
                 Comparison::Lenient
             }
@@ -188,9 +189,21 @@ impl CompiledPort {
                 _ => Ok(()),
             }
         };
+        let (parts, host) = (search.input.parts, search.input.host);
+        let overrides = method_overrides(parts).ok_or_else(|| ambiguous(found))?;
+        let check_overrides = |path: &str| {
+            overrides.iter().try_for_each(|method| {
+                check_bypass(&MatchInput {
+                    method,
+                    ..MatchInput::new(parts, host, path)
+                })
+            })
+        };
         check_bypass(search.input)?;
-        for path in alternative_interpretations(search.input.parts.uri.path()) {
-            let input = &MatchInput::new(search.input.parts, search.input.host, &path);
+        check_overrides(parts.uri.path())?;
+        for path in alternative_interpretations(parts.uri.path()) {
+            check_overrides(&path)?;
+            let input = &MatchInput::new(parts, host, &path);
             let other = self.find_permitted(listener, Search { input, ..search });
             match other.filter(|it| it.rule.api != RuleApi::Keyless) {
                 Some(other) if other.rule.api != found.rule.api => return Err(ambiguous(other)),

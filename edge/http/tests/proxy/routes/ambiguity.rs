@@ -116,6 +116,44 @@ fn a_repeated_value_bypasses_no_api() {
 }
 
 #[test]
+fn a_method_override_bypasses_no_api() {
+    let paid = [json!({"method": "DELETE", "path": {"prefix": "/a"}})];
+    let cases = [
+        ("POST /a?_method=delete", "404"),
+        ("POST /A?_method=DELETE", "404"),
+        ("POST /a;v=1?_method=DELETE", "404"),
+        ("GET /a?_method=PUT,DELETE", "404"),
+        ("POST /a?_method=A,B,C,D,E", "404"),
+        ("POST /a?_method=PUT", "open"),
+        ("POST /b?_method=DELETE", "open"),
+        ("DELETE /a?_method=POST", "paid"),
+    ];
+    let edge = check(&paid, &[json!({"method": "POST"})], &cases);
+    for name in [
+        "x-http-method-override",
+        "x-http-method",
+        "x-method-override",
+    ] {
+        assert_eq!(edge.winner("POST /a", &[(name, "DELETE")]), "404");
+    }
+}
+
+#[test]
+fn a_list_in_a_header_bypasses_no_api() {
+    let paid = ["all", "a, b"].map(|it| json!({"headers": [{"name": "view", "value": it}]}));
+    let edge = check(&paid, &[], &[]);
+    for (value, expected) in [
+        ("x, all", "404"),
+        ("all,", "404"),
+        ("x, y", "rest"),
+        ("a, b", "paid"),
+    ] {
+        assert_eq!(edge.winner("GET /", &[("view", value)]), expected);
+    }
+    assert_eq!(edge.winner("GET /", &[("view", "a"), ("view", "b")]), "404");
+}
+
+#[test]
 fn analytics_and_the_access_log_have_the_cause() {
     const KEY: &str = "ROUTE_REQUEST_AMBIGUOUS";
     let (mut received, (log, file)) = (Received::default(), LogFile::start());
