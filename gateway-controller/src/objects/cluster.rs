@@ -82,7 +82,7 @@ impl Cluster {
             }
             ObjectKind::HttpRoute | ObjectKind::GrpcRoute => {
                 let mut route: Route = read(object, errors);
-                route.fail_closed(errors);
+                route.fail_closed(errors, self.routes.get(&key).map(|it| &**it));
                 put_object(&mut self.routes, key, route)
             }
             ObjectKind::BackendTlsPolicy => {

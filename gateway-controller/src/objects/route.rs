@@ -1,6 +1,6 @@
 //! HTTPRoute and GRPCRoute, which share their types. Rare fields are boxed to keep routes small.
 
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, de::Error as _};
 use serde_json::Value;
 use tidegate_model::gateway::{HeaderChanges, RETRY_ATTEMPTS_MAX};
 
@@ -11,11 +11,14 @@ use super::{
     status::RouteStatus,
 };
 
+const NOT_A_LIST: &str = "expected a list";
+
 pub(crate) type Route = Object<RouteSpec, RouteStatus>;
 
 impl Route {
-    /// Makes every rule invalid if a field of the spec that they share is unreadable.
-    pub(super) fn fail_closed(&mut self, errors: &[FieldError]) {
+    /// Makes every rule invalid if a field of the spec that they share is unreadable. If that hides the rules, it keeps
+    /// those of its `earlier` version.
+    pub(super) fn fail_closed(&mut self, errors: &[FieldError], earlier: Option<&Self>) {
         let Some(error) = errors.iter().find(|it| it.is_in("spec")) else {
             return;
         };
@@ -34,6 +37,9 @@ impl Route {
                     parent_refs.push(parent.clone());
                 }
             }
+        }
+        if let Some(earlier) = earlier.filter(|_| rules.is_empty()) {
+            rules.clone_from(&earlier.spec.rules);
         }
         if rules.is_empty() {
             rules.push(RuleSpec::default());
@@ -71,7 +77,16 @@ pub(crate) struct RuleSpec {
 
 /// Reads each rule by itself, so that a value of another version of the CRDs cannot hide a route.
 fn read_rules<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<RuleSpec>, D::Error> {
-    let values = Vec::<Value>::deserialize(deserializer)?;
+    let values = match Value::deserialize(deserializer)? {
+        Value::Array(values) => values,
+        other => {
+            let rules = misplaced_rules(other);
+            return match rules.is_empty() {
+                true => Err(D::Error::custom(NOT_A_LIST)),
+                false => Ok(rules),
+            };
+        }
+    };
     let rules = values.iter().map(|value| {
         serde_path_to_error::deserialize::<_, RuleSpec>(value).unwrap_or_else(|error| {
             let partial: PartialRule = read(value.clone(), &mut Vec::new());
@@ -79,6 +94,26 @@ fn read_rules<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<RuleSpec
         })
     });
     Ok(rules.collect())
+}
+
+/// Returns the rules at any depth of a value, as invalid ones. Unlike an earlier version, they are known after a restart too.
+fn misplaced_rules(value: Value) -> Vec<RuleSpec> {
+    let partial: PartialRule = match value.is_object() {
+        true => read(value.clone(), &mut Vec::new()),
+        false => PartialRule::default(),
+    };
+    let rule = partial.into_rule(format!("cannot read spec.rules: {NOT_A_LIST}"));
+    if !rule.matches.is_empty() || !rule.filters.is_empty() {
+        return vec![rule];
+    }
+    match value {
+        Value::Object(fields) => fields
+            .into_iter()
+            .flat_map(|it| misplaced_rules(it.1))
+            .collect(),
+        Value::Array(items) => items.into_iter().flat_map(misplaced_rules).collect(),
+        _ => Vec::new(),
+    }
 }
 
 /// The fields that decide which requests a rule protects.

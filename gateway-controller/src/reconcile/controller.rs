@@ -100,16 +100,13 @@ impl Controller {
 
     /// Does all that is due, and returns when more will be.
     async fn reconcile(&mut self) -> Option<Instant> {
+        self.retry_if_due();
         // A translation without them would take working certificates from the edges.
         if !self.fetch_secrets().await {
             return Some(Instant::now() + FETCH_RETRY_DELAY);
         }
         if self.session.list().await {
             self.desired.invalidate();
-        }
-        if self.retry.take_if(|due| *due <= Instant::now()).is_some() {
-            self.desired.retry_services();
-            self.forbidden_secrets.clear();
         }
         if self
             .desired
@@ -145,6 +142,13 @@ impl Controller {
         .into_iter()
         .flatten()
         .min()
+    }
+
+    fn retry_if_due(&mut self) {
+        if self.retry.take_if(|due| *due <= Instant::now()).is_some() {
+            self.desired.retry_services();
+            self.forbidden_secrets.clear();
+        }
     }
 
     /// Fetches the Secrets that have come into use. Returns false if the API server is failing.
@@ -240,5 +244,89 @@ impl Controller {
                 self.statuses.failed(key, Instant::now());
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{
+        convert::Infallible,
+        future::{Ready, ready},
+        task::{Context, Poll},
+    };
+
+    use hyper::{Request, Response};
+    use serde_json::{Value, json};
+    use tonic::codegen::Service;
+
+    use super::*;
+    use crate::{arguments::tests::parse, reconcile::tests::object};
+
+    /// An API server that responds to a request for the Secret `shop/tls` with this status.
+    struct ApiServer(u16);
+
+    impl<B> Service<Request<B>> for ApiServer {
+        type Response = Response<String>;
+        type Error = Infallible;
+        type Future = Ready<Result<Self::Response, Infallible>>;
+
+        fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+            Poll::Ready(Ok(()))
+        }
+
+        fn call(&mut self, request: Request<B>) -> Self::Future {
+            assert_eq!(request.uri().path(), "/api/v1/namespaces/shop/secrets/tls");
+            let body = match self.0 {
+                200 => json!({"metadata": {"name": "tls", "namespace": "shop"}}),
+                404 => json!({"status": "Failure", "code": 404, "reason": "NotFound"}),
+                code => json!({"status": "Failure", "code": code}),
+            };
+            ready(Ok(Response::builder()
+                .status(self.0)
+                .body(body.to_string())
+                .unwrap()))
+        }
+    }
+
+    fn client(status: u16) -> Client {
+        Client::new(ApiServer(status), "default")
+    }
+
+    /// Returns a controller whose Gateway has begun to use a Secret.
+    fn needing_secret(status: u16) -> Controller {
+        let mut controller = Controller::new(client(status), &parse("").unwrap());
+        let listener = json!({"tls": {"certificateRefs": [{"name": "tls"}]}});
+        let spec = json!({"gatewayClassName": "tidegate", "listeners": [listener]});
+        let cache = &mut controller.desired.cache;
+        cache.apply(Event::Put(object(ObjectKind::Secret, "tls", &Value::Null)));
+        cache.apply(Event::Put(object(ObjectKind::Gateway, "main", &spec)));
+        controller
+    }
+
+    #[tokio::test]
+    async fn only_a_failing_api_server_delays_the_translation_and_is_asked_again() {
+        for (status, proceeds, secrets) in [
+            (200, true, 1),
+            (404, true, 0),
+            (403, true, 0),
+            (500, false, 0),
+        ] {
+            let mut controller = needing_secret(status);
+            assert_eq!(controller.fetch_secrets().await, proceeds, "{status}");
+            assert_eq!(controller.desired.cache.cluster.secrets.len(), secrets);
+            controller.client = client(500);
+            assert_eq!(controller.fetch_secrets().await, proceeds, "{status}");
+        }
+    }
+
+    #[tokio::test]
+    async fn a_forbidden_secret_is_fetched_when_its_retry_is_due() {
+        let mut controller = needing_secret(403);
+        assert!(controller.fetch_secrets().await);
+        assert!(controller.retry.replace(Instant::now()).is_some());
+        controller.client = client(200);
+        controller.retry_if_due();
+        assert!(controller.fetch_secrets().await);
+        assert_eq!(controller.desired.cache.cluster.secrets.len(), 1);
     }
 }

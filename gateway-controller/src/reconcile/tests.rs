@@ -20,7 +20,7 @@ use crate::{
     translate::StatusPatch,
 };
 
-fn object(kind: ObjectKind, name: &str, spec: &Value) -> Object {
+pub(super) fn object(kind: ObjectKind, name: &str, spec: &Value) -> Object {
     let namespace = (kind != ObjectKind::GatewayClass).then_some("shop");
     let metadata = json!({
         "name": name, "namespace": namespace, "uid": name, "generation": 1, "resourceVersion": "5",

@@ -14,6 +14,7 @@ fn a_route_stays_protected_and_names_the_field() {
         ("hostnames", json!([7])),
         ("parentRefs", json!([{"name": "main", "port": 70000}])),
         ("parentRefs", json!("main")),
+        ("rules", json!(7)),
     ] {
         let mut f = Fixture::new();
         f.rule(&format!("filters: [{API}], {BACKEND}"));
@@ -35,6 +36,20 @@ fn a_rule_keeps_its_api_whatever_else_is_unreadable() {
     f.rule(&format!("name: [], matches: 7, filters: [7, {API}]"));
     let rule = &f.route().rules[0];
     assert!(rule.invalid.is_some() && rule.api.is_some());
+}
+
+#[test]
+fn rules_that_are_no_list_have_their_api_without_an_earlier_version() {
+    let rule = yaml(&format!("filters: [{API}], {BACKEND}"));
+    for rules in [json!({"first": rule}), json!({"items": [rule]}), rule] {
+        let mut f = Fixture::new();
+        f.rule(BACKEND);
+        f.edit(ROUTE, |it| it["spec"]["rules"] = rules);
+        f.reconcile();
+        let rule = &f.route().rules[0];
+        assert!(rule.invalid.is_some() && rule.api.is_some());
+        f.check(ROUTE, "/parents/0", "Accepted=False/UnsupportedValue");
+    }
 }
 
 #[test]
