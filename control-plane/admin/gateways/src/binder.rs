@@ -78,7 +78,7 @@ impl<'a> Binder<'a> {
                 owners.push(key::resource(ResourceKind::Api, environment, api));
             }
         }
-        if !owners.is_empty() {
+        if !owners.is_empty() && reservation::edited_route(id).is_none() {
             let record = DocumentRecord {
                 owners,
                 ..record(id, &binding)
@@ -146,9 +146,10 @@ impl<'a> Binder<'a> {
             let mut new = denials.new.iter().filter(|_| cause == Cause::Stored);
             if let Some((rule, (other, reason))) = new.find(|it| !was_suspended.contains(it.0)) {
                 let whose = match self.current(other).is_some_and(|it| it.object.reserved) {
-                    true => "that are still reserved for the deleted",
+                    true => "that are still reserved for the",
                     false => "of the",
                 };
+                let other = reservation::edited_route(other).unwrap_or(other.as_str());
                 let message = format!(
                     "rules[{rule}] of the route {id:?} may match requests {whose} route {other:?}, {reason}"
                 );
@@ -226,8 +227,12 @@ impl<'a> Binder<'a> {
         let known = known.map(|it| decode::<Binding>(&it.value)).transpose()?;
         let (mut object, mut binding) = self.resolver.resolve(route, &known.unwrap_or_default())?;
         let mut before = index.route(id).map(RouteEntry::bound);
+        let predecessors = match cause {
+            Cause::Stored => index.predecessors(&object.route),
+            Cause::Outdated => Vec::new(),
+        };
         if before.is_none()
-            && let Some(predecessor) = index.predecessor(&object.route)
+            && let Some(&predecessor) = predecessors.first()
         {
             let (resolved, names) = self.resolver.resolve(object.route, predecessor.binding)?;
             (object, binding.apis, before) = (resolved, names.apis, Some(predecessor));
@@ -237,6 +242,14 @@ impl<'a> Binder<'a> {
             rule.suspended |= rules.any(|it| it.suspended && it.matches == rule.matches);
         }
         binding.number(&object.route, before, numbers, cause);
+        for predecessor in predecessors {
+            binding.inherit(&object.route, predecessor, numbers.new);
+        }
+        if let Some(entry) = index.route(id).filter(|_| cause == Cause::Stored)
+            && let Some(dropped) = reservation::dropped(self.resolver, entry, &object.route)
+        {
+            self.set(&reservation::id_of_edit(id, numbers.new), Some(dropped));
+        }
         let mut suspended = BTreeSet::new();
         for (position, rule) in object.route.rules.iter_mut().enumerate() {
             suspended.extend(std::mem::take(&mut rule.suspended).then_some(position));

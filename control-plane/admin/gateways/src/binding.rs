@@ -100,6 +100,28 @@ impl Binding {
                 .push(rule.effective_matches().iter().map(number).collect());
         }
     }
+
+    /// Gives the protected matches of `route` that are `new` their numbers in `other`, if that has all hosts of `route`.
+    pub(crate) fn inherit(&mut self, route: &Route, other: BoundRoute<'_>, new: u64) {
+        let (known, mut latest_host) = (BTreeMap::from_iter(other.hosts()), 0_u64);
+        for host in hosts(route) {
+            let Some(&number) = known.get(&host) else {
+                return;
+            };
+            latest_host = latest_host.max(number);
+        }
+        let served = other.served();
+        let rules = route.rules.iter().zip(&mut self.matches);
+        for (rule, numbers) in rules.filter(|it| it.0.api.is_some()) {
+            for (one, number) in rule.effective_matches().iter().zip(numbers) {
+                if *number == new
+                    && let Some(&old) = served.get(&(one.clone(), true))
+                {
+                    *number = old.max(latest_host);
+                }
+            }
+        }
+    }
 }
 
 impl<'a> BoundRoute<'a> {

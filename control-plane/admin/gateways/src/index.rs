@@ -8,7 +8,7 @@ use std::{
 use bytes::Bytes;
 use tidegate_control_access::decode;
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::gateway::{Gateway, Route, RouteObject, Rule, Target, overlaps};
+use tidegate_model::gateway::{Gateway, PathMatch, Route, RouteObject, Rule, Target, overlaps};
 use tidegate_state::{
     ApiId, Collection as _, Documents, EnvironmentId, StateReader,
     derived::{DerivedIndex, InvertedIndex, Source},
@@ -18,7 +18,8 @@ use tidegate_state::{
 use crate::{
     binding::{Binding, BoundRoute, LAST, ListenerHost},
     protection::Requirements,
-    routes_by_host::{RoutesByHost, is_protected},
+    routes_by_host::RoutesByHost,
+    routes_by_path::RoutesByPath,
     stored::{GATEWAYS, ROUTE_LOCKS, ROUTES, object, tag_of},
 };
 
@@ -45,6 +46,7 @@ pub(crate) struct TagIndex {
     /// Includes the reservations of deleted routes.
     pub routes: BTreeMap<String, RouteEntry>,
     pub by_host: RoutesByHost,
+    pub by_path: RoutesByPath,
     /// The IDs of the reservations of each namespace.
     pub reservations: InvertedIndex<String>,
 }
@@ -95,12 +97,37 @@ impl RoutingIndex {
         self.tags.get(tag_of(id))?.routes.get(id)
     }
 
-    /// Returns the route or reservation of the same namespace that a new route continues under another name.
-    pub(crate) fn predecessor(&self, route: &Route) -> Option<BoundRoute<'_>> {
-        let tag = self.tags.get(&route.tag).filter(|_| is_protected(route))?;
-        let ids = tag.by_host.own_protected(route).into_iter();
-        ids.filter_map(|id| tag.routes.get(id).map(RouteEntry::bound))
-            .find(|it| it.is_continued_by(route))
+    /// Returns the routes and reservations of the same namespace whose protected matches `route` continues.
+    pub(crate) fn predecessors(&self, route: &Route) -> Vec<BoundRoute<'_>> {
+        let Some(tag) = self.tags.get(&route.tag) else {
+            return Vec::new();
+        };
+        let mut ids = BTreeSet::new();
+        for rule in route.rules.iter().filter(|it| it.api.is_some()) {
+            for one in rule.effective_matches().iter() {
+                ids.extend(candidates((&tag.by_host, &tag.by_path), route, &one.path));
+            }
+        }
+        let found = ids
+            .into_iter()
+            .filter_map(|id| tag.routes.get(id).map(RouteEntry::bound));
+        found
+            .filter(|it| it.object.route.namespace == route.namespace && it.is_continued_by(route))
+            .collect()
+    }
+}
+
+/// Returns a superset of the routes that may have `path` on a host of `route`, from the index that has fewer of them.
+pub(crate) fn candidates<'a>(
+    (by_host, by_path): (&'a RoutesByHost, &'a RoutesByPath),
+    route: &Route,
+    path: &PathMatch,
+) -> BTreeSet<&'a str> {
+    let fewer = by_host.sharing(route).zip(by_path.sharing(path)).count();
+    let has_more_by_path = by_path.sharing(path).nth(fewer).is_some();
+    match has_more_by_path {
+        true => by_host.sharing(route).collect(),
+        false => by_path.sharing(path).collect(),
     }
 }
 
@@ -181,8 +208,9 @@ impl TagIndex {
                 }
             }
         }
-        self.by_host
-            .set(id, entry.as_ref().map(|it| &it.object.route));
+        let route = entry.as_ref().map(|it| &it.object.route);
+        self.by_host.set(id, route);
+        self.by_path.set(id, route);
         self.routes
             .extend(entry.map(|entry| (id.to_owned(), entry)));
     }

@@ -30,6 +30,7 @@ mod references;
 mod reservation;
 mod rights;
 mod routes_by_host;
+mod routes_by_path;
 mod served_hosts;
 mod service;
 mod status;

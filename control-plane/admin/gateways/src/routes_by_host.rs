@@ -38,35 +38,34 @@ impl RoutesByHost {
 
     /// Returns the routes of other namespaces on the hosts of `route`. Two routes without an API are no rivals.
     pub(crate) fn rivals(&self, route: &Route) -> BTreeSet<&str> {
-        let is_foreign = |namespace: &str| namespace != route.namespace;
-        let mut found = sharing_hosts(&self.protected, route, is_foreign);
+        let mut found = foreign(&self.protected, route);
         if is_protected(route) {
-            found.extend(sharing_hosts(&self.plain, route, is_foreign));
+            found.extend(foreign(&self.plain, route));
         }
         found
     }
 
-    /// Returns the routes of the same namespace that name an API on the hosts of `route`.
-    pub(crate) fn own_protected(&self, route: &Route) -> BTreeSet<&str> {
-        sharing_hosts(&self.protected, route, |it| it == route.namespace)
+    /// Returns all routes on the hosts of `route`, with repetitions.
+    pub(crate) fn sharing<'a>(&'a self, route: &Route) -> impl Iterator<Item = &'a str> {
+        let groups = groups(&self.protected, route).chain(groups(&self.plain, route));
+        groups.flat_map(|it| it.1).map(String::as_str)
     }
 }
 
-fn sharing_hosts<'a>(
+fn foreign<'a>(index: &'a InvertedIndex<Key>, route: &Route) -> BTreeSet<&'a str> {
+    let selected = groups(index, route).filter(|(key, _)| key.1 != route.namespace);
+    selected.flat_map(|it| it.1).map(String::as_str).collect()
+}
+
+fn groups<'a>(
     index: &'a InvertedIndex<Key>,
     route: &Route,
-    has_namespace: impl Fn(&str) -> bool,
-) -> BTreeSet<&'a str> {
-    let mut found = BTreeSet::new();
-    for host in keys(route, HostKey::Within, HostKey::Own) {
+) -> impl Iterator<Item = (&'a Key, &'a BTreeSet<String>)> + use<'a> {
+    let hosts = keys(route, HostKey::Within, HostKey::Own).into_iter();
+    hosts.flat_map(move |host| {
         let rest = index.by_key().range((host.clone(), String::new())..);
-        for ((_, namespace), ids) in rest.take_while(|(key, _)| key.0 == host) {
-            if has_namespace(namespace) {
-                found.extend(ids.iter().map(String::as_str));
-            }
-        }
-    }
-    found
+        rest.take_while(move |(key, _)| key.0 == host)
+    })
 }
 
 pub(crate) fn is_protected(route: &Route) -> bool {
@@ -143,9 +142,9 @@ mod tests {
                 let intersects = stored
                     .zip(host)
                     .is_none_or(|(a, b)| host_intersection(a, b).is_some());
-                let found = routes.own_protected(&route("eu.main", host));
-                assert_eq!(!found.is_empty(), intersects, "{stored:?} {host:?}");
-                assert!(routes.own_protected(&route("eu.other", host)).is_empty());
+                let found = routes.sharing(&route("eu.main", host)).count();
+                assert_eq!(found > 0, intersects, "{stored:?} {host:?}");
+                assert_eq!(routes.sharing(&route("eu.other", host)).count(), 0);
             }
         }
     }

@@ -1,10 +1,20 @@
 //! Finds the rule that serves the requests of a match.
 
-use std::{cmp::Reverse, fmt};
+use std::{cmp::Reverse, collections::BTreeSet, fmt, iter::once};
 
-use tidegate_model::gateway::{Match, Parent, PathMatch, Route, Rule, host_matches};
+use tidegate_model::gateway::{
+    Match, Parent, PathMatch, Route, Rule, compile_regex, host_intersection, host_matches, overlaps,
+};
 
-use crate::{index::TagIndex, served_hosts::served_hosts};
+use crate::{
+    index::{TagIndex, candidates},
+    routes_by_host::RoutesByHost,
+    routes_by_path::{RoutesByPath, segments},
+    served_hosts::served_hosts,
+};
+
+/// Compiling a regular expression counts as this many comparisons.
+const REGEX_COST: usize = 1_000;
 
 /// The requests of one match, on one host of a listener.
 pub(super) struct Requests<'a> {
@@ -12,6 +22,8 @@ pub(super) struct Requests<'a> {
     listener_host: Option<&'a str>,
     host: &'a str,
     conditions: Match,
+    /// A second match that they all satisfy. Its path has no more segments.
+    within: Option<Match>,
 }
 
 impl<'a> Requests<'a> {
@@ -33,9 +45,78 @@ impl<'a> Requests<'a> {
                     listener_host,
                     host,
                     conditions,
+                    within: None,
                 })
             })
         })
+    }
+
+    /// Returns the requests that two whole matches may share.
+    pub(super) fn intersection(&self, other: &Self, budget: &mut usize) -> Option<Self> {
+        let host = host_intersection(self.host, other.host)?;
+        if self.parent.listener != other.parent.listener
+            || overlaps(&self.to_route(), &other.to_route()).is_empty()
+        {
+            return None;
+        }
+        if let (PathMatch::Exact(path), PathMatch::Regex(pattern))
+        | (PathMatch::Regex(pattern), PathMatch::Exact(path)) =
+            (&self.conditions.path, &other.conditions.path)
+        {
+            *budget = budget.saturating_sub(REGEX_COST);
+            if compile_regex(pattern).is_ok_and(|it| !it.is_match(path)) {
+                return None;
+            }
+        }
+        let mut both = [self.conditions.clone(), other.conditions.clone()];
+        both.sort_by_key(|it| segments(&it.path).len());
+        let [within, conditions] = both;
+        Some(Self {
+            parent: self.parent,
+            listener_host: self.listener_host,
+            host,
+            conditions,
+            within: Some(within),
+        })
+    }
+
+    /// Returns a superset of the IDs of the routes that match some of them.
+    pub(super) fn candidates<'i>(
+        &self,
+        indexes: (&'i RoutesByHost, &'i RoutesByPath),
+    ) -> BTreeSet<&'i str> {
+        candidates(indexes, &self.to_route(), &self.conditions.path)
+    }
+
+    /// Its rule has an `api`, because [`overlaps`] skips other rules.
+    fn to_route(&self) -> Route {
+        Route {
+            parents: vec![Parent {
+                gateway: self.parent.gateway.clone(),
+                listener: String::new(),
+                hosts: Vec::from_iter((self.host != "*").then(|| self.host.to_owned())),
+            }],
+            rules: vec![Rule {
+                api: Some(String::new()),
+                matches: vec![self.conditions.clone()],
+                ..Rule::default()
+            }],
+            ..Route::default()
+        }
+    }
+
+    fn all_satisfy(&self, wide: &Match) -> bool {
+        let known = || once(&self.conditions).chain(&self.within);
+        known().any(|it| covers(&wide.path, &it.path))
+            && (wide.method.is_none() || known().any(|it| it.method == wide.method))
+            && wide
+                .headers
+                .iter()
+                .all(|one| known().any(|it| it.headers.contains(one)))
+            && wide
+                .query
+                .iter()
+                .all(|one| known().any(|it| it.query.contains(one)))
     }
 
     /// Returns the first in precedence of the rules that match all these requests, with the ID of its route.
@@ -54,7 +135,7 @@ impl<'a> Requests<'a> {
             for rule in &route.rules {
                 let matches = rule.effective_matches();
                 *budget = budget.saturating_sub(matches.len());
-                let covering = matches.iter().filter(|it| covers(it, &self.conditions));
+                let covering = matches.iter().filter(|it| self.all_satisfy(it));
                 if let Some(precedence) = covering.map(Match::precedence).max() {
                     candidates.push(((Reverse((host, precedence)), &route.rank, id), rule));
                 }
@@ -88,9 +169,9 @@ impl fmt::Display for Requests<'_> {
     }
 }
 
-/// Returns whether `wide` matches every request that `narrow` does. Regular expressions are compared as text.
-fn covers(wide: &Match, narrow: &Match) -> bool {
-    let has_paths = match (&wide.path, &narrow.path) {
+/// Returns whether `wide` matches every path that `narrow` does. Regular expressions are compared as text.
+fn covers(wide: &PathMatch, narrow: &PathMatch) -> bool {
+    match (wide, narrow) {
         (PathMatch::Prefix(prefix), _) if prefix == "/" => true,
         (
             PathMatch::Prefix(prefix),
@@ -100,9 +181,5 @@ fn covers(wide: &Match, narrow: &Match) -> bool {
             .strip_prefix(prefix.trim_end_matches('/'))
             .is_some_and(|rest| rest.is_empty() || rest.starts_with('/')),
         (one, other) => one == other,
-    };
-    has_paths
-        && (wide.method.is_none() || wide.method == narrow.method)
-        && wide.headers.iter().all(|it| narrow.headers.contains(it))
-        && wide.query.iter().all(|it| narrow.query.contains(it))
+    }
 }

@@ -13,7 +13,7 @@ use tidegate_impact::FindingKind;
 use tidegate_model::{
     Kind,
     document::managed_by,
-    gateway::{CONTROLLER_MANAGER_PREFIX, Gateway, Route},
+    gateway::{CONTROLLER_MANAGER_PREFIX, Gateway, Route, Rule},
 };
 use tidegate_proto::admin::v1::ImpactFinding;
 use tidegate_state::{EnvironmentId, Op, derived::DerivedIndex as _};
@@ -22,12 +22,16 @@ use super::{listeners, requests::Requests};
 use crate::{
     index::{RoutingIndex, TagIndex},
     rights,
+    routes_by_host::RoutesByHost,
+    routes_by_path::RoutesByPath,
     served_hosts::served_hosts,
     stored::{GATEWAYS, ROUTES, object, tag_of},
 };
 
 /// The routes, parents and matches that one write compares in a tag. Beyond that a route is compared only with itself.
 const COMPARISONS_MAX: usize = 2_000_000;
+/// Intersecting two matches counts as this many comparisons.
+const INTERSECTION_COST: usize = 20;
 /// The pairs of a host and a match that are followed for one route, within that limit and beyond it.
 const REQUESTS_MAX: usize = 1_024;
 const REQUESTS_MIN: usize = 32;
@@ -84,11 +88,19 @@ fn assess(write: &PendingWrite<'_>) -> Result<Impacts, AdminError> {
         if let Some(stored) = index.tags.get(tag)
             && rights::may_read(write.principal, environment, tag)?
         {
+            let changed = changed_routes(stored, &changes)?;
+            let (mut by_host, mut by_path) = (RoutesByHost::default(), RoutesByPath::default());
+            for (id, route) in &changed {
+                by_host.set(id, Some(route));
+                by_path.set(id, Some(route));
+            }
             let comparison = Comparison {
                 write,
                 environment,
                 stored,
-                changed: changed_routes(stored, &changes)?,
+                changed,
+                by_host,
+                by_path,
             };
             comparison.add_gateways(&changes, &mut impacts)?;
             let mut budget = COMPARISONS_MAX;
@@ -148,28 +160,27 @@ struct Comparison<'a, 'w> {
     environment: &'a EnvironmentId,
     stored: &'a TagIndex,
     changed: BTreeMap<&'a str, Route>,
+    /// Both index `changed`.
+    by_host: RoutesByHost,
+    by_path: RoutesByPath,
 }
 
 /// Routes with their IDs.
 type Routes<'a> = Vec<(&'a str, &'a Route)>;
 
 impl Comparison<'_, '_> {
-    fn before(&self) -> Routes<'_> {
-        let routes = self
-            .stored
-            .routes
+    /// Returns the routes that may match some of `requests`, before and after the write.
+    fn candidates(&self, requests: &Requests<'_>, budget: &mut usize) -> [Routes<'_>; 2] {
+        let mut ids = requests.candidates((&self.stored.by_host, &self.stored.by_path));
+        ids.extend(requests.candidates((&self.by_host, &self.by_path)));
+        *budget = budget.saturating_sub(ids.len());
+        let before = ids
             .iter()
-            .filter(|(_, it)| !it.object.reserved);
-        routes
-            .map(|(id, it)| (id.as_str(), &it.object.route))
-            .collect()
-    }
-
-    fn after(&self) -> Routes<'_> {
-        let mut routes = self.before();
-        routes.retain(|(id, _)| !self.changed.contains_key(*id));
-        routes.extend(self.changed.iter().map(|(id, route)| (*id, route)));
-        routes
+            .filter_map(|&id| Some((id, serving(self.stored, id)?)));
+        let after = ids
+            .iter()
+            .filter_map(|&id| Some((id, self.changed.get(id).or(serving(self.stored, id))?)));
+        [before.collect(), after.collect()]
     }
 
     fn add_gateways(&self, changes: &Changes<'_>, impacts: &mut Impacts) -> Result<(), AdminError> {
@@ -180,7 +191,13 @@ impl Comparison<'_, '_> {
             let old: Gateway = object(self.write.state, &entry.version.object_hash)?;
             let new = document.as_ref().map(Gateway::read).transpose();
             let new = new.map_err(AdminError::Invalid)?.unwrap_or_default();
-            let routes = self.after().into_iter().map(|(_, route)| route);
+            let unchanged =
+                self.stored.routes.iter().filter(|(id, it)| {
+                    !it.object.reserved && !self.changed.contains_key(id.as_str())
+                });
+            let routes = unchanged
+                .map(|(_, it)| &it.object.route)
+                .chain(self.changed.values());
             for (code, sentence) in listeners::compare(id, &old, &new, routes) {
                 self.report(impacts, Kind::Gateway, id, code, &sentence);
             }
@@ -198,56 +215,101 @@ impl Comparison<'_, '_> {
     ) -> Result<(), AdminError> {
         let old = serving(self.stored, id);
         let namespace = &old.unwrap_or(new).namespace;
-        let alone = (Vec::from_iter(old.map(|it| (id, it))), vec![(id, new)]);
-        let all = (*budget > 0).then(|| (self.before(), self.after()));
         let mut followed = old.into_iter().chain([new]).flat_map(|route| {
-            let rules = route.rules.iter();
-            rules.flat_map(move |rule| Requests::of(self.stored, route, rule))
+            route.rules.iter().flat_map(move |rule| {
+                Requests::of(self.stored, route, rule).map(move |it| (rule, it))
+            })
         });
-        let limit = if all.is_some() {
-            REQUESTS_MAX
-        } else {
-            REQUESTS_MIN
+        let limit = match *budget {
+            0 => REQUESTS_MIN,
+            _ => REQUESTS_MAX,
         };
-        for requests in followed.by_ref().take(limit) {
-            let (before, after) = all.as_ref().filter(|_| *budget > 0).unwrap_or(&alone);
-            *budget = budget.saturating_sub(after.len());
-            // Another namespace cannot take protected requests, so it gets only what this one leaves.
-            let is_own = |it: &(&str, &Route)| it.1.namespace == *namespace;
-            let Some((old_id, old_rule)) =
-                requests.winner(before.iter().copied().filter(is_own), budget)
-            else {
-                continue;
+        for (rule, requests) in followed.by_ref().take(limit) {
+            let routes = match *budget {
+                0 => [Vec::from_iter(old.map(|it| (id, it))), vec![(id, new)]],
+                _ => self.candidates(&requests, budget),
             };
-            let own = requests.winner(after.iter().copied().filter(is_own), budget);
-            let winner = own.or_else(|| requests.winner(after.iter().copied(), budget));
-            let (code, change) = match (&old_rule.api, winner.map(|(id, rule)| (id, &rule.api))) {
-                (_, None) => (FindingKind::RouteVanishes, "lose their rule".to_owned()),
-                (Some(_), Some((by, None))) => (
-                    FindingKind::AccessOpens,
-                    format!(
-                        "will need no credentials, because they go to a rule of {by} without `api`"
-                    ),
-                ),
-                (Some(from), Some((_, Some(to)))) if self.is_other_api(old_id, from, to)? => (
-                    FindingKind::ProtectionChanged,
-                    format!("no longer run the plans of the API {from:?}, but those of another"),
-                ),
-                _ => continue,
+            let whole = self.compare(&requests, namespace, &routes, budget)?;
+            let part = match whole {
+                Some((FindingKind::AccessOpens, _)) => None,
+                _ => self.opened_part(&requests, rule, namespace, &routes[1], budget)?,
             };
-            self.report(
-                impacts,
-                Kind::Route,
-                id,
-                code,
-                &format!("{requests} {change}."),
-            );
+            for (code, sentence) in whole.into_iter().chain(part) {
+                self.report(impacts, Kind::Route, id, code, &sentence);
+            }
         }
         if *budget == 0 || followed.next().is_some() {
             let cause = Cause::new(Kind::Route.manifest_kind(), id);
             impacts.entry(cause).or_default().missing_findings = INCOMPLETE;
         }
         Ok(())
+    }
+
+    /// Returns the finding about requests that `namespace` has served, if the rule that covers them changes.
+    fn compare(
+        &self,
+        requests: &Requests<'_>,
+        namespace: &str,
+        [before, after]: &[Routes<'_>; 2],
+        budget: &mut usize,
+    ) -> Result<Option<(FindingKind, String)>, AdminError> {
+        // Another namespace cannot take protected requests, so it gets only what this one leaves.
+        let is_own = |it: &(&str, &Route)| it.1.namespace == namespace;
+        let Some((old_id, old_rule)) =
+            requests.winner(before.iter().copied().filter(is_own), budget)
+        else {
+            return Ok(None);
+        };
+        let own = requests.winner(after.iter().copied().filter(is_own), budget);
+        let winner = own.or_else(|| requests.winner(after.iter().copied(), budget));
+        let (code, change) = match (&old_rule.api, winner.map(|(id, rule)| (id, &rule.api))) {
+            (_, None) => (FindingKind::RouteVanishes, "lose their rule".to_owned()),
+            (Some(_), Some((by, None))) => (
+                FindingKind::AccessOpens,
+                format!(
+                    "will need no credentials, because they go to a rule of {by} without `api`"
+                ),
+            ),
+            (Some(from), Some((_, Some(to)))) if self.is_other_api(old_id, from, to)? => (
+                FindingKind::ProtectionChanged,
+                format!("no longer run the plans of the API {from:?}, but those of another"),
+            ),
+            _ => return Ok(None),
+        };
+        Ok(Some((code, format!("{requests} {change}."))))
+    }
+
+    /// Returns a finding if access opens where `requests` of `rule` overlap another rule, and only one of the two has an `api`.
+    fn opened_part<'r>(
+        &'r self,
+        requests: &Requests<'r>,
+        rule: &Rule,
+        namespace: &str,
+        after: &[(&'r str, &'r Route)],
+        budget: &mut usize,
+    ) -> Result<Option<(FindingKind, String)>, AdminError> {
+        for &(_, route) in after {
+            let opposite = route
+                .rules
+                .iter()
+                .filter(|it| it.api.is_some() != rule.api.is_some());
+            for other in opposite.flat_map(|it| Requests::of(self.stored, route, it)) {
+                *budget = budget.saturating_sub(INTERSECTION_COST);
+                if *budget == 0 {
+                    return Ok(None);
+                }
+                let Some(part) = requests.intersection(&other, budget) else {
+                    continue;
+                };
+                let routes = self.candidates(&part, budget);
+                if let Some((FindingKind::AccessOpens, sentence)) =
+                    self.compare(&part, namespace, &routes, budget)?
+                {
+                    return Ok(Some((FindingKind::AccessOpens, format!("some {sentence}"))));
+                }
+            }
+        }
+        Ok(None)
     }
 
     /// Returns whether a stored route's name `from` is bound to an API that `to` does not name after the write.

@@ -64,7 +64,9 @@ fn a_dormant_rule_blocks_nothing_and_takes_nothing_later() {
         cluster.draft("eu", &[own("a", "/pay")]).unwrap();
         allow(&mut cluster, "b", "*");
         assert_eq!(bound(&cluster), [true, false]);
-        cluster.draft("eu", &[own("a", "/moved")]).unwrap();
+        for document in [route("a", "/pay", None), own("a", "/moved")] {
+            cluster.draft("eu", &[document]).unwrap();
+        }
         settle(&mut cluster);
         assert_eq!(bound(&cluster), [true, true]);
     }

@@ -84,6 +84,32 @@ fn a_deletion_is_judged_by_the_rule_that_gets_its_requests() {
 }
 
 #[test]
+fn a_rule_without_api_opens_a_part_of_a_match() {
+    let only = |method: &str, mut document: Value| {
+        document["spec"]["rules"][0]["matches"][0]["method"] = method.into();
+        document
+    };
+    let paid = |prefix: &str| shop("a", prefix, Some("orders"));
+    let open = |prefix: &str| shop("b", prefix, None);
+    let reads = || only("GET", paid("shop.test/orders"));
+    for (first, second, expected) in [
+        (
+            only("GET", open("shop.test/")),
+            paid("shop.test/"),
+            "access-opens",
+        ),
+        (reads(), open("shop.test/orders/1"), "access-opens"),
+        (reads(), only("PUT", open("shop.test/orders/1")), ""),
+        (reads(), open("shop.test/orders"), ""),
+    ] {
+        let (mut cluster, documents) = (protected(""), [second]);
+        cluster.draft("eu", &[first]).unwrap();
+        let found = breaking(cluster.draft("eu", &documents));
+        assert_eq!(found.join(" "), expected, "{documents:?}");
+    }
+}
+
+#[test]
 fn another_name_of_the_same_api_is_no_finding() {
     let api = with(consenting("orders", &["shop"]), "metadata.name", "Sales");
     let documents = [api, shop("a", "shop.test/orders", Some("Sales"))];

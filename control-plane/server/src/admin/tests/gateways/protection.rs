@@ -97,9 +97,14 @@ fn one_write_hands_requests_over() {
         .draft("eu", &[route("b", "/pay", Some("b"))])
         .unwrap();
     cluster
-        .draft(
-            "eu",
-            &[route("a", "/pay", Some("a")), route("b", "/b", Some("b"))],
+        .deploy(
+            ADMIN,
+            &[
+                route("a", "/pay", Some("a")),
+                route("b", "/b", Some("b")),
+                consenting("a", &["*"]),
+                consenting("b", &["*"]),
+            ],
         )
         .unwrap();
 }
@@ -127,7 +132,7 @@ fn an_unprotected_rule_is_reported_while_it_precedes_a_protected_one() {
         (route("b", "/pay/x", None), true),
         (route("b", "/", None), false),
         (route("b", "/pay/y", None), true),
-        (route("a", "/moved", Some("a")), false),
+        (route("a", "/pay", None), false),
     ] {
         cluster.draft("eu", &[document]).unwrap();
         let expected = Vec::from_iter(is_reported.then_some("eu.b:ProtectedRequests"));

@@ -1,4 +1,4 @@
-//! A deleted route keeps its protected requests for a time.
+//! A deleted or edited route keeps its protected requests for a time.
 
 use serde_json::Value;
 use tidegate_control_admin_gateways::update_references;
@@ -95,4 +95,37 @@ fn a_route_that_is_created_again_keeps_its_renamed_api() {
         cluster.draft("eu", &[pay()]).unwrap();
         assert_eq!(object(&cluster, "route", "eu.a")["apis"]["Pay"], "a");
     }
+}
+
+#[test]
+fn an_edit_reserves_the_matches_and_hosts_that_it_drops() {
+    for (is_deleted, prefix) in [(false, "/moved"), (false, "a.test/pay"), (true, "/moved")] {
+        let (mut cluster, rival) = (after_deletion(), [route("b", "b.test/pay", Some("b"))]);
+        if !is_deleted {
+            cluster.draft("eu", &[pay()]).unwrap();
+        }
+        cluster
+            .draft("eu", &[route("a", prefix, Some("Pay"))])
+            .unwrap();
+        assert_eq!(status(&cluster, "eu", "eu", &[edge()]).unwrap().routes, 2);
+        assert_rejected(cluster.draft("eu", &rival), "still reserved");
+        expire(&mut cluster);
+        cluster.draft("eu", &rival).unwrap();
+    }
+}
+
+#[test]
+fn a_rule_keeps_its_place_when_it_moves_to_another_route() {
+    let mut cluster = after_deletion();
+    let second = |document: Value| with(document, "metadata.name", "eu.second");
+    for document in [
+        pay(),
+        second(route("a", "/second", None)),
+        route("a", "/first", None),
+        route("b", "/pay/x", None),
+        second(pay()),
+    ] {
+        cluster.draft("eu", &[document]).unwrap();
+    }
+    assert!(is_bound(&cluster, "second", 0));
 }
