@@ -54,7 +54,7 @@ impl RouteAddress {
 }
 
 impl ApiRoutes {
-    /// Checks no right: whoever may see an API may see its addresses.
+    /// Checks no right: a caller who may see an API may see its addresses.
     pub fn read(
         state: &dyn StateReader,
         environment: &EnvironmentId,

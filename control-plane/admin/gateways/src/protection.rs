@@ -119,7 +119,7 @@ impl Requirements {
                 continue;
             }
             let rule = requirement.rule;
-            let reason = requirement.refusal(route, consents).or_else(|| {
+            let reason = requirement.rejection(route, consents).or_else(|| {
                 // A rule is suspended as a whole, so an extension must not give another API a say in its older requests.
                 let reason = "whose API could then suspend the whole rule: put the new host or match in another route";
                 (own.is_older(rule, edit?) && self.adds_grantor(requirement)).then(|| reason.to_owned())
@@ -148,7 +148,7 @@ impl Requirements {
 
 impl Requirement {
     /// Describes the other route, if the consent is missing.
-    fn refusal(&self, route: &Route, consents: &Consents) -> Option<String> {
+    fn rejection(&self, route: &Route, consents: &Consents) -> Option<String> {
         let denies =
             |api: &ApiId, namespace: &str| consents.find(api, &route.tag, namespace).is_none();
         let (own, other) = (&route.namespace, &self.other_namespace);
