@@ -4,7 +4,8 @@
 //! gets the same epoch there. After a rollback, its former group would accept it with the positions of the other log.
 //! The epoch is the only value that all clients take from the coordinator and repeat in each heartbeat and commit.
 //!
-//! Edges of 0.2.0 do not remove tags, so only a member that was fenced after a move gets one, and only for a while.
+//! Edges of 0.2.0 do not remove tags, so members get one only for a while: those that were fenced after a move, and after
+//! a switch of clusters all of them, unless such an edge serves the API.
 
 use std::collections::BTreeSet;
 
@@ -24,11 +25,13 @@ const EPOCH: i64 = 0x0003_ffff;
 pub(crate) struct EpochTag(i64);
 
 impl EpochTag {
-    /// Takes the broker's name of the group.
-    pub(crate) fn of(cluster: &Cluster, group: &str) -> Self {
+    /// Takes the broker's name of the group. Two clusters can have the same servers or the same ID, so both count.
+    pub(crate) fn of(cluster: &Cluster, cluster_id: Option<&str>, group: &str) -> Self {
         let servers = BTreeSet::from_iter(cluster.bootstrap_servers().split(',').map(str::trim));
         let bytes = group
             .bytes()
+            .chain([0xff])
+            .chain(cluster_id.unwrap_or_default().bytes())
             .chain([0xff])
             .chain(servers.into_iter().flat_map(str::bytes));
         // The remainder by a prime differs for any two texts that differ in one byte.

@@ -8,7 +8,6 @@ use tidegate_kafka_rewrite::{Renaming, Stamp};
 
 use super::{
     coordinator::{Coordinator, Description},
-    epoch_tag::EpochTag,
     request::{MemberRequest, Stage},
 };
 use crate::advertised_brokers::AdvertisedBrokers;
@@ -64,10 +63,12 @@ pub(crate) enum Verdict {
 }
 
 impl Members {
-    /// Judges a request, and removes a member whose topics have moved from its group.
+    /// Judges a request, and removes a member whose topics have moved from its group. `is_foreign` says that its epoch
+    /// had the tag of another group or cluster.
     pub(crate) async fn check(
         &mut self,
         request: &MemberRequest<'_>,
+        is_foreign: bool,
         renaming: &Renaming,
         advertised: &AdvertisedBrokers,
         coordinator: &mut Coordinator<'_, impl RoundTrip>,
@@ -77,9 +78,6 @@ impl Members {
             return Ok(Verdict::Forward(None));
         };
         let key = request.head.key;
-        let is_foreign = request
-            .tag
-            .is_some_and(|it| it != EpochTag::of(coordinator.cluster, &group));
         let mut member = match request.stage {
             Stage::Joining if key == ApiKey::JOIN_GROUP && self.has_moved(&request.group) => {
                 return Ok(Verdict::Disconnect);

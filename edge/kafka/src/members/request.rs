@@ -9,8 +9,6 @@ use tidegate_kafka_codec::{
 };
 use tidegate_kafka_rewrite::{Renaming, Stamp};
 
-use super::epoch_tag::EpochTag;
-
 /// A request of a consumer, with the client's names.
 #[derive(Debug)]
 pub(crate) struct MemberRequest<'r> {
@@ -19,8 +17,6 @@ pub(crate) struct MemberRequest<'r> {
     pub(crate) group: Text,
     pub(crate) member: Text,
     pub(super) stage: Stage,
-    /// The tag that its epoch had.
-    pub(super) tag: Option<EpochTag>,
 }
 
 /// The sender's relation to its group.
@@ -49,11 +45,7 @@ fn generation_field(key: ApiKey) -> Option<&'static str> {
 
 impl<'r> MemberRequest<'r> {
     /// Returns `None` for a request that needs no check, or is malformed.
-    pub(crate) fn read(
-        head: &'r RequestHead,
-        frame: &'r Bytes,
-        tag: Option<EpochTag>,
-    ) -> Option<Self> {
+    pub(crate) fn read(head: &'r RequestHead, frame: &'r Bytes) -> Option<Self> {
         let peek = |field: &str| head.peek(frame, field).ok().flatten();
         let (Value::Text(group), Value::Text(member)) = (peek("GroupId")?, peek("MemberId")?)
         else {
@@ -78,7 +70,6 @@ impl<'r> MemberRequest<'r> {
             group,
             member,
             stage,
-            tag,
         })
     }
 

@@ -38,6 +38,8 @@ pub(crate) struct LastCluster {
     pub(crate) fences_untagged: bool,
     /// Whether the control plane had turned tags on at the latest check.
     had_tags: bool,
+    /// Whether they were off at any check, so that this edge may have taken over the producers of an older one.
+    has_lacked_tags: bool,
     /// When `id` replaced another one. Unlike `switched_ms`, it ignores new addresses of the same cluster.
     replaced_ms: Option<u64>,
     /// When this edge itself saw that. It is reported to the control plane, so a restart must not change it.
@@ -103,6 +105,7 @@ impl ClusterHistory {
         let id = id.map(|it| shorten_id(&it));
         let last = self.0.entry(api.to_owned()).or_default();
         let has_tags = tags != ProducerTags::Off;
+        last.has_lacked_tags |= !has_tags;
         let is_toggled = std::mem::replace(&mut last.had_tags, has_tags) != has_tags;
         if is_toggled && !has_tags {
             // An older edge has joined since the switch, and its producers have no tags.
@@ -132,6 +135,14 @@ impl ClusterHistory {
         last.replaced_ms = last.switched_ms;
         last.id = id;
         true
+    }
+
+    /// Notes that all other edges have reported other clusters, as in a failover to a new region. A producer without a
+    /// tag then comes from one of those, unless older edges, which report nothing, have used this cluster.
+    pub(super) fn record_unreported(&mut self, api: &str) {
+        if let Some(last) = self.0.get_mut(api).filter(|it| !it.has_lacked_tags) {
+            last.replaced_ms = Some(now_ms());
+        }
     }
 
     pub(super) fn prune(&mut self, is_served: impl Fn(&str) -> bool) {

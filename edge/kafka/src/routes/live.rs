@@ -91,16 +91,21 @@ impl KafkaLive {
     /// Returns a new version of the API, if it lacks a switch that the history has.
     fn record(&self, history: &mut ClusterHistory, api: &KafkaApi) -> Option<KafkaApi> {
         let id = api.cluster.id();
-        if history
+        let is_first = history
             .get(api.id.as_str())
-            .is_none_or(|it| it.id.is_none())
-            && let Some(known) = id.as_deref().and_then(|id| missed_switch(api, id))
-        {
+            .is_none_or(|it| it.id.is_none());
+        let first_id = id.as_deref().filter(|_| is_first).map(shorten_id);
+        if let Some(known) = first_id.as_deref().and_then(|id| missed_switch(api, id)) {
             history.inherit(api.id.as_str(), known);
             self.history_changed.notify_one();
         }
         if history.record(api.id.as_str(), id, api.switched_ms, api.producer_tags) {
             self.history_changed.notify_one();
+        }
+        let reported = api.known_clusters.all();
+        if !reported.is_empty() && first_id.is_some_and(|id| reported.iter().all(|it| it.id != id))
+        {
+            history.record_unreported(api.id.as_str());
         }
         let switched_ms = history.get(api.id.as_str())?.switched_ms;
         (switched_ms > api.switched_ms).then(|| {
@@ -158,14 +163,6 @@ impl KafkaLive {
 
 /// Returns the cluster that other edges have last reported, if it shows a switch to the cluster `id`.
 fn missed_switch<'a>(api: &'a KafkaApi, id: &str) -> Option<&'a KnownCluster> {
-    let id = shorten_id(id);
-    let known = api
-        .known_clusters
-        .last_used(&api.tenant, &api.region, &id)?;
-    let has_switched = match known.id == id {
-        true => known.changed_ms.is_some(),
-        // Older edges report nothing, and may always have used this cluster.
-        false => api.tags_producers() || api.switched_ms.is_some(),
-    };
-    has_switched.then_some(known)
+    let known = api.known_clusters.last_used(&api.tenant, &api.region, id)?;
+    (known.id != id || known.changed_ms.is_some()).then_some(known)
 }

@@ -8,7 +8,7 @@ use tidegate_edge_kafka::{KafkaLimits, KafkaLive};
 use tidegate_kafka_codec::{
     ApiKey, Struct, Value, peek_errors,
     records::{Compression, NewBatch, Record},
-    response,
+    response, response_body,
 };
 use tidegate_model::{KnownCluster, ProducerTags, SharedObjects, SwitchTimes};
 use tidegate_testkit::kafka::own_address;
@@ -18,7 +18,7 @@ use crate::{
     broker::{Broker, FrameStream, metadata},
     clusters::{Connection, api, assert_commit_is_fenced, assert_fetch_waits, get, set, switched},
     edge::{Edge, open_api},
-    members::set_element,
+    members::{self, COMMIT, CONSUMER, UNKNOWN_MEMBER_ID, error_code, set_element},
     request_frame, until,
 };
 
@@ -85,6 +85,10 @@ fn deploy_with_known(edge: &Edge, broker: &Broker, id: &str, changed_ms: Option<
 
 fn deploy_with_times(edge: &Edge, api: Json, mut times: SwitchTimes) {
     times.producer_tags = ProducerTags::Issued;
+    publish(edge, api, times);
+}
+
+fn publish(edge: &Edge, api: Json, times: SwitchTimes) {
     let shared = SharedObjects {
         switch_times: [("orders".to_owned(), times)].into(),
         ..SharedObjects::default()
@@ -335,6 +339,69 @@ async fn a_new_edge_follows_a_switch_that_only_the_reports_of_others_show() {
             .active_cluster(&edge.live);
         assert_eq!(report.changed_ms.is_some(), changed_ms.is_none());
     }
+}
+
+#[tokio::test]
+async fn a_new_edge_fences_an_untagged_commit_if_reports_show_another_cluster() {
+    use ProducerTags::{Issued, Off};
+
+    for (region, id, tags, is_fenced) in [
+        ("", "first", Off, true),
+        ("", "second", Off, false),
+        ("elsewhere", "first", Issued, true),
+        ("elsewhere", "second", Issued, false),
+        // It may be the first upgraded edge of a region with its own cluster.
+        ("elsewhere", "first", Off, false),
+    ] {
+        let (directory, mut broker) = (tempfile::tempdir().unwrap(), cluster("second").await);
+        let history = directory.path().join("history");
+        let edge = start_with(&[], Some(&history));
+        let mut times = SwitchTimes::default();
+        times.set_producer_tags(tags);
+        times.clusters.add(&KnownCluster {
+            region: region.to_owned(),
+            id: id.to_owned(),
+            ..KnownCluster::default()
+        });
+        publish(&edge, api(&[&broker]), times);
+        until_saved(&history, "second").await;
+        let mut connection = Connection::open(&edge, &mut broker).await;
+        if is_fenced {
+            assert_request_is_fenced(&mut connection, END, 3).await;
+        } else {
+            issued_id(&mut connection, END, 3).await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_member_cannot_commit_in_another_cluster_at_the_same_address() {
+    let directory = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|it| directory.path().join(it));
+    let mut broker = cluster("second").await;
+    let edge = start_with(&[], Some(&before));
+    deploy_with_known(&edge, &broker, "first", None);
+    until_saved(&before, "second").await;
+    let mut connection = Connection::open(&edge, &mut broker).await;
+    let respond = |body: &mut Struct| body.set("MemberEpoch", Value::Int(1));
+    let (_, joined) = connection
+        .exchange(CONSUMER, |it| members::fill(it, 0), respond)
+        .await;
+    let epoch = joined.int("MemberEpoch").unwrap();
+    let commit = request_frame(COMMIT.0, COMMIT.1, 1, |it| members::fill(it, epoch));
+
+    // The edge has not noticed the return yet.
+    let mut connection = Connection::open(&edge, &mut broker).await;
+    connection.cluster_id = "first";
+    connection.rejection(&commit).await;
+
+    broker.about.lock().unwrap().cluster_id = "first";
+    let other = start(api(&[&broker]), Some(&after));
+    until_saved(&after, "first").await;
+    let mut connection = Connection::open(&other, &mut broker).await;
+    let frame = connection.rejection(&commit).await.unwrap();
+    let body = response_body(&frame, COMMIT.0, COMMIT.1).unwrap();
+    assert_eq!(error_code(&body), UNKNOWN_MEMBER_ID);
 }
 
 #[tokio::test]

@@ -644,7 +644,11 @@ fn reported_clusters_are_written_once_and_announce_no_switch() {
 
 #[test]
 fn a_switch_without_tags_is_breaking() {
-    let v2 = |endpoints: &str| [with(orders(endpoints), "apiVersion", "tidegate/v2")];
+    let v2 = |endpoints: &str| {
+        let mut manifest = orders(endpoints);
+        manifest["apiVersion"] = json!("tidegate/v2");
+        [manifest]
+    };
     let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
     cluster.deploy(ADMIN, &[orders("a")]).unwrap();
     assert!(breaking(cluster.deploy(ADMIN, &[orders("a+b")])).is_empty());

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tidegate_edge_kafka_client::login::RoundTrip;
-use tidegate_kafka_codec::{ApiKey, RequestHead, error_response, response, typed::ResponseError};
+use tidegate_kafka_codec::{
+    ApiKey, Frame, RequestHead, error_response, response, typed::ResponseError,
+};
 use tidegate_kafka_rewrite::PendingRequest;
 use tidegate_policy::KafkaConnection;
 
@@ -35,26 +37,34 @@ impl Pump<'_> {
         };
         let unchanged = || Ok(Some((head.clone(), frame.clone())));
         let is_offered = self.rewriter.borrow().versions(head.key).is_some();
-        let Some(request) = MemberRequest::read(head, frame, tag).filter(|_| is_offered) else {
+        let Some(request) = MemberRequest::read(head, frame).filter(|_| is_offered) else {
             return unchanged();
         };
         let api = &self.advertised.api;
         let mut coordinator = self.coordinator(connection);
+        let connection = &mut coordinator.connection;
+        let is_foreign = tag.is_some() && tag != self.own_epoch_tag(&request, connection).await?;
         let mut members = self.members.take();
         let verdict = members
-            .check(&request, &self.renaming, &self.advertised, &mut coordinator)
+            .check(
+                &request,
+                is_foreign,
+                &self.renaming,
+                &self.advertised,
+                &mut coordinator,
+            )
             .await;
         self.members.replace(members);
         let verdict = verdict.map_err(|_broken| CloseReason::ClusterBroken)?;
         if head.key == ApiKey::CONSUMER_GROUP_HEARTBEAT
-            && self.advertised.follows_move()
-            && (matches!(verdict, Verdict::Fence)
-                || tag.is_some()
-                || self.epoch_tag.get().is_some())
-            && let Some(group) = self.renaming.broker_group(&request.group)
+            && (matches!(verdict, Verdict::Fence) || tag.is_some() || self.tags_all_epochs())
         {
-            self.epoch_tag
-                .set(Some((head.correlation, EpochTag::of(&api.cluster, &group))));
+            // A fenced member can be the first sign of a switch, which has to begin before it rejoins.
+            let connection = &mut coordinator.connection;
+            let own = self.own_epoch_tag(&request, connection).await?;
+            if let Some(own) = own.filter(|_| self.advertised.follows_move()) {
+                self.epoch_tag.set(Some((head.correlation, own)));
+            }
         }
         let error = match verdict {
             Verdict::Forward(None) => return unchanged(),
@@ -79,12 +89,26 @@ impl Pump<'_> {
                 ResponseError::UnknownMemberId
             }
         };
-        let body = head.read_body(frame).ok();
-        let body =
-            body.and_then(|body| error_response(head.key, head.version, &body, error.code()));
-        let body = body.ok_or(CloseReason::Unreadable)?;
-        self.queue_response(response(head.key, head.version, head.correlation, &body));
+        self.queue_response(rejection(head, frame, error).ok_or(CloseReason::Unreadable)?);
         Ok(None)
+    }
+
+    /// After a switch, a member may have been fenced on another connection.
+    fn tags_all_epochs(&self) -> bool {
+        self.epoch_tag.get().is_some() || (self.advertised.follows_switch() && self.are_tags_on())
+    }
+
+    /// Returns the tag of the group that a request reaches on this connection; `None` if it may not use the group.
+    async fn own_epoch_tag(
+        &self,
+        request: &MemberRequest<'_>,
+        connection: &mut impl RoundTrip,
+    ) -> Result<Option<EpochTag>, CloseReason> {
+        let Some(group) = self.renaming.broker_group(&request.group) else {
+            return Ok(None);
+        };
+        let id = self.own_cluster_id(connection).await?;
+        Ok(Some(EpochTag::of(&self.advertised.api.cluster, id, &group)))
     }
 
     fn coordinator<C>(&self, connection: C) -> Coordinator<'_, C> {
@@ -135,4 +159,10 @@ impl Pump<'_> {
         }
         is_same
     }
+}
+
+fn rejection(head: &RequestHead, frame: &Bytes, error: ResponseError) -> Option<Frame> {
+    let request = head.read_body(frame).ok()?;
+    let body = error_response(head.key, head.version, &request, error.code())?;
+    Some(response(head.key, head.version, head.correlation, &body))
 }

@@ -1,7 +1,7 @@
 //! Runs both directions of a session, and decides when it closes.
 
 use std::{
-    cell::{Cell, RefCell},
+    cell::{Cell, OnceCell, RefCell},
     pin::pin,
     rc::Rc,
     sync::{Arc, atomic::Ordering},
@@ -72,6 +72,8 @@ pub(in crate::session) struct Pump<'s> {
     pub(super) epoch_tag: Cell<Option<(i32, EpochTag)>>,
     /// `None` if the API knows only one cluster.
     pub(super) switch: Option<Box<RefCell<SwitchState>>>,
+    /// What its own broker has reported, once a tag has needed that.
+    pub(super) cluster_id: OnceCell<Option<String>>,
     /// `None` before the first transactional request.
     pub(super) transactions: Cell<Option<Transactions>>,
     /// The correlation ID of the latest `InitProducerId` request, unless it has a transactional ID.
@@ -172,6 +174,7 @@ impl<'s> Pump<'s> {
             renaming: Renaming::new(policy.client.names.clone()),
             members: RefCell::default(),
             epoch_tag: Cell::default(),
+            cluster_id: OnceCell::new(),
             switch: advertised.api.has_other_clusters().then(Box::default),
             transactions: Cell::default(),
             new_producer: Cell::default(),

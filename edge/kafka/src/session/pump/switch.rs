@@ -13,7 +13,7 @@ use tidegate_kafka_rewrite::PendingRequest;
 use super::run::Pump;
 use crate::{
     close_reason::CloseReason,
-    cluster::resolve_topic_ids,
+    cluster::{fetch_cluster_id, resolve_topic_ids},
     switch::{
         clear_assumed_epochs, has_large_id, hide_leader_epochs, reject_topic_ids,
         replace_producer_id, translate_producer_ids,
@@ -42,6 +42,26 @@ impl Pump<'_> {
         body.set("SessionId", Value::Int(0));
         self.queue_response(response(head.key, head.version, head.correlation, &body));
         Ok(())
+    }
+
+    /// Asks the connection's own broker once for its cluster ID, because DNS can have led it to another cluster since the
+    /// edge last asked. Fails if that begins a switch.
+    pub(super) async fn own_cluster_id(
+        &self,
+        connection: &mut impl RoundTrip,
+    ) -> Result<Option<&str>, CloseReason> {
+        let api = &self.advertised.api;
+        if let Some(id) = self.cluster_id.get() {
+            return Ok(id.as_deref().filter(|_| !api.cluster.has_mixed_ids()));
+        }
+        let versions = api.cluster.api_versions(self.node).await;
+        let versions = versions.ok_or(CloseReason::ClusterUnreachable)?;
+        let id = fetch_cluster_id(&api.cluster, &versions, connection).await;
+        let id = id.map_err(|_broken| CloseReason::ClusterBroken)?;
+        if self.server.live.check_cluster(api.id.as_str()).switched_ms > api.switched_ms {
+            return Err(CloseReason::Replaced);
+        }
+        Ok(self.cluster_id.get_or_init(|| id).as_deref())
     }
 
     /// Whether the client may have used another cluster, however long ago.

@@ -12,7 +12,6 @@ use tidegate_kafka_rewrite::RequestAction;
 use super::run::Pump;
 use crate::{
     close_reason::CloseReason,
-    cluster::fetch_cluster_id,
     switch::{Issuer, ProducerTag, Transactions, is_transactional},
 };
 
@@ -27,8 +26,7 @@ impl Pump<'_> {
         self.transactions.get().is_none() && is_transactional(head, frame)
     }
 
-    /// Asks the connection's own broker for its cluster ID, because DNS can have led it to another cluster since the
-    /// edge last asked. Fails if that begins a switch.
+    /// Prepares the connection for transactions in its own broker's cluster. Fails if that begins a switch.
     pub(super) async fn identify_cluster(
         &self,
         mut connection: impl RoundTrip,
@@ -36,14 +34,10 @@ impl Pump<'_> {
         let api = &self.advertised.api;
         let versions = api.cluster.api_versions(self.node).await;
         let versions = versions.ok_or(CloseReason::ClusterUnreachable)?;
-        let id = fetch_cluster_id(&api.cluster, &versions, &mut connection).await;
-        let id = id.map_err(|_broken| CloseReason::ClusterBroken)?;
-        if self.server.live.check_cluster(api.id.as_str()).switched_ms > api.switched_ms {
-            return Err(CloseReason::Replaced);
-        }
+        let id = self.own_cluster_id(&mut connection).await?;
         let range = versions.versions(ApiKey::ADD_PARTITIONS_TO_TXN);
         self.transactions.set(Some(Transactions {
-            tag: ProducerTag::of(id.as_deref()),
+            tag: ProducerTag::of(id),
             is_verified_by_broker: range.is_some_and(|(_, last)| last >= VERIFICATION_VERSION),
             is_initialised: false,
         }));
@@ -62,7 +56,7 @@ impl Pump<'_> {
     }
 
     /// Reads the newest configuration, so that no client has to reconnect when tags turn on or off.
-    fn are_tags_on(&self) -> bool {
+    pub(super) fn are_tags_on(&self) -> bool {
         let (own, routes) = (&self.advertised.api, self.server.live.load());
         routes.api(own.id.as_str()).unwrap_or(own).tags_producers()
     }
