@@ -3,7 +3,9 @@
 //! Gravitee's exports name a group or role by its UUID, whereas here its name is its ID. Any user may have been a member of
 //! an unknown UUID, so it excludes all. An unknown name excludes no user: it takes effect when the group is created.
 
-use tidegate_model::access::{Scope, requires_mapping};
+use std::collections::BTreeSet;
+
+use tidegate_model::access::{Scope, keeps_members, requires_mapping};
 use tidegate_state::{Collection as _, EnvironmentId, ReadError, StateReader};
 
 use crate::{GROUPS, Member, Principal, User, decode, role};
@@ -34,9 +36,20 @@ pub fn group_requires_mapping(state: &dyn StateReader, name: &str) -> Result<boo
     }
 }
 
+/// Returns whether the group with this lower-case name exists, and sets `keepsMembers`.
+///
+/// # Errors
+/// Fails if the state cannot be read.
+pub fn group_keeps_members(state: &dyn StateReader, name: &str) -> Result<bool, ReadError> {
+    match GROUPS.get(state, EnvironmentId::NONE, name)? {
+        Some(stored) => Ok(keeps_members(&decode(&stored.value)?)),
+        None => Ok(false),
+    }
+}
+
 /// Returns whether the user's claims could put them in a group, for all that their last login has shown.
 fn may_match(user: &User, group: &str) -> bool {
-    !user.external_id.is_empty()
+    (!user.external_id.is_empty() || user.ended_link.is_some())
         && user
             .former_login
             .as_ref()
@@ -46,12 +59,12 @@ fn may_match(user: &User, group: &str) -> bool {
 
 impl Principal<'_> {
     /// Returns whether an exclusion of these groups applies to the caller: they or one of their
-    /// [migrated accounts](Self::migrated_accounts) is a member, or a required mapping has not shown otherwise.
+    /// [former identities](Self::former_identities) is a member, or a required mapping has not shown otherwise.
     ///
     /// # Errors
     /// Fails if the state cannot be read.
     pub fn is_excluded_by(&self, groups: &[String]) -> Result<bool, ReadError> {
-        let (user, others) = (self.account()?, self.migrated_accounts()?);
+        let (user, others) = (self.account()?, self.former_identities()?);
         for name in groups {
             let group = Member::Group(name.to_lowercase());
             let is_unchecked = user.as_ref().is_some_and(|it| may_match(it, group.name()));
@@ -65,19 +78,38 @@ impl Principal<'_> {
         Ok(false)
     }
 
-    /// Returns the caller's other accounts from Gravitee. The caller has their exclusions, and none of their rights.
+    /// Returns the caller's other accounts from Gravitee, and the groups of an ended link.
+    /// The caller has their exclusions, and none of their rights.
     ///
     /// # Errors
     /// Fails if the state cannot be read.
-    pub fn migrated_accounts(&self) -> Result<Vec<Self>, ReadError> {
+    pub fn former_identities(&self) -> Result<Vec<Self>, ReadError> {
         let Some(user) = self.account()? else {
             return Ok(Vec::new());
         };
-        let names = user.migrated_accounts(self.state)?;
-        names
-            .iter()
-            .map(|name| Self::user(self.state, name))
-            .collect()
+        let mut found = Vec::new();
+        for name in user.migrated_accounts(self.state)? {
+            found.push(Self::user(self.state, &name)?);
+        }
+        for name in user.ended_link.unwrap_or_default().groups {
+            if GROUPS
+                .get(self.state, EnvironmentId::NONE, &name)?
+                .is_some()
+            {
+                found.push(Self::of_member(self.state, &Member::Group(name))?);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the roles that an ended link gave the caller in an environment. They count only for exclusions.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn former_roles(&self, environment: &EnvironmentId) -> Result<BTreeSet<String>, ReadError> {
+        let ended = self.account()?.and_then(|user| user.ended_link);
+        let roles = ended.and_then(|mut it| it.roles.remove(environment.as_str()));
+        Ok(roles.unwrap_or_default())
     }
 
     fn account(&self) -> Result<Option<User>, ReadError> {

@@ -23,11 +23,11 @@ pub use self::{
         ENVIRONMENTS, GROUPS, MEMBERSHIPS, PASSWORDS, ROLES, USERS, decode, encode, role,
     },
     error::AccessError,
-    exclusion::{group_requires_mapping, unknown_name_effect},
+    exclusion::{group_keeps_members, group_requires_mapping, unknown_name_effect},
     id_set::IdSet,
     membership::Membership,
     principal::{Principal, Visible},
     rights::Rights,
     target::{Member, Target},
-    user::{FormerLogin, Registration, User},
+    user::{EndedLink, FormerLogin, Registration, User},
 };

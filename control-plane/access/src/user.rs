@@ -1,6 +1,6 @@
 //! The stored account of a user.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use tidegate_model::access::AccountLink;
@@ -10,7 +10,7 @@ use tidegate_state::{
     stored_id,
 };
 
-use crate::{USERS, decode, encode};
+use crate::{Member, Membership, Target, USERS, decode, encode};
 
 /// A person or a program.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,12 +32,57 @@ pub struct User {
     /// Set if a visitor of a portal has created the account. Needs feature level 6.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub registration: Option<Registration>,
-    /// The groups with `requiresMapping` whose mappings the last login has evaluated, and has not matched.
+    /// The groups with `requiresMapping` or `keepsMembers` whose mappings the last login has evaluated, and has not matched.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unmatched_groups: BTreeSet<String>,
     /// Set if a migration has created the account. Needs feature level 7.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub former_login: Option<FormerLogin>,
+    /// Set from the end of a link until the next login through the provider.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ended_link: Option<EndedLink>,
+}
+
+/// What an account had through its link. It counts for exclusions, and grants nothing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct EndedLink {
+    pub groups: BTreeSet<String>,
+    /// By the ID of the environment.
+    pub roles: BTreeMap<String, BTreeSet<String>>,
+    /// The names of the same person's migrated accounts.
+    pub accounts: BTreeSet<String>,
+}
+
+impl EndedLink {
+    /// Reads what a user has who is still linked.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn of(state: &dyn StateReader, user: &User) -> Result<Self, ReadError> {
+        let accounts = user.migrated_accounts(state)?;
+        let mut ended = Self {
+            accounts: accounts.iter().map(ToString::to_string).collect(),
+            ..Self::default()
+        };
+        let memberships = Membership::all_of(state, &Member::User(user.name.clone()))?;
+        for mapped in memberships.into_iter().filter(|it| it.is_mapped) {
+            match mapped.target {
+                Target::Group(name) => {
+                    ended.groups.insert(name);
+                }
+                Target::Environment(id) => {
+                    ended
+                        .roles
+                        .entry(id.to_string())
+                        .or_default()
+                        .extend(mapped.roles);
+                }
+                _ => {}
+            }
+        }
+        Ok(ended)
+    }
 }
 
 /// How a migrated user logs in to Gravitee.
@@ -126,7 +171,8 @@ impl User {
                 identifiers.push(self.name.as_str());
             }
         }
-        let mut names = BTreeSet::new();
+        let kept = self.ended_link.iter().flat_map(|it| &it.accounts);
+        let mut names = BTreeSet::from_iter(kept.map(|name| UserId::unchecked(name.as_str())));
         for prefix in identifiers.into_iter().map(former_login_prefix) {
             let found = USERS.keys_from(state, EnvironmentId::NONE, &prefix, None, PAGE_MAX)?;
             names.extend(

@@ -263,7 +263,8 @@ fn an_exclusion_group_is_excluded_but_never_admitted() {
 #[test]
 fn a_page_excludes_the_mapped_groups_that_give_an_excluded_role() {
     let pages = json!([page("a", "PRIVATE", "ROLE", "r1")]);
-    let mut source = installation(&with("pages", pages), &definition());
+    let mut source = installation(&definition(), &definition());
+    source.apis[0].export = Some(Secret(json!({"api": definition(), "pages": pages})));
     source.apis[0].access.group_ids.push("g1".to_owned());
     source.roles.push(Role {
         id: "r1".to_owned(),

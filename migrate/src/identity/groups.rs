@@ -56,6 +56,7 @@ pub(super) struct RoleHolder {
 /// Adds an item for each group and role group.
 pub(super) fn translate(
     source: &Installation,
+    sso_source: Option<&str>,
     roles: &Roles,
     names: &mut Names,
     out: &mut Output,
@@ -76,7 +77,15 @@ pub(super) fn translate(
     let added: Vec<_> = source
         .groups
         .iter()
-        .map(|group| groups.add(group, source.is_mapped(group), roles, names, out))
+        .map(|group| {
+            groups.add(
+                group,
+                login_settings(source, sso_source, group),
+                roles,
+                names,
+                out,
+            )
+        })
         .collect();
     let of_apis: BTreeSet<_> = source
         .apis
@@ -116,7 +125,7 @@ impl Groups {
     fn add(
         &mut self,
         group: &Group,
-        requires_mapping: bool,
+        settings: GroupBody,
         roles: &Roles,
         names: &mut Names,
         out: &mut Output,
@@ -126,9 +135,8 @@ impl Groups {
         let users = group.members.iter().map(|member| &member.user_id);
         let common = common_role(group, Scope::Api);
         let body = GroupBody {
-            description: String::new(),
             api_role: common.and_then(|role| roles.of_api_member(role)),
-            requires_mapping,
+            ..settings
         };
         out.items.push(self.item(&key, &name, body, users));
         for scope in [Scope::Api, Scope::Application] {
@@ -242,7 +250,7 @@ impl Groups {
             let body = GroupBody {
                 description,
                 api_role,
-                requires_mapping: false,
+                ..GroupBody::default()
             };
             out.items.push(self.item(&key, &name, body, users));
             let message = format!(
@@ -283,12 +291,25 @@ impl Groups {
     }
 }
 
+/// Returns how logins treat a group. Of several providers, the one whose users log in here decides whether members stay.
+fn login_settings(source: &Installation, sso_source: Option<&str>, group: &Group) -> GroupBody {
+    let providers = source.identity_providers.iter();
+    let deciding = providers
+        .filter(|it| it.mapped_groups.contains(&group.id))
+        .max_by_key(|it| (Some(it.id.as_str()) == sso_source, it.replaces_groups));
+    GroupBody {
+        requires_mapping: deciding.is_some(),
+        keeps_members: deciding.is_some_and(|it| !it.replaces_groups),
+        ..GroupBody::default()
+    }
+}
+
 /// Reports the providers that add people to an excluded group. The mappings here are settings, which no client can read.
 fn report_mappings(source: &Installation, group: &Group, out: &mut Output) {
     for provider in &source.identity_providers {
         if provider.mapped_groups.contains(&group.id) {
             let message = format!(
-                "the login provider {:?} adds people to this group, so the plans and pages that exclude it are closed to all whom a login could add; map the group in `oidc.mappings`, which opens them to the others at their next login",
+                "the login provider {:?} adds people to this group, which a plan or page excludes; map it in `oidc.mappings`, and check with `tidegate cluster doctor` whether `requiresMapping` still excludes other users of single sign-on",
                 provider.id
             );
             out.differs(

@@ -40,7 +40,8 @@ pub(crate) fn translate(
     out: &mut Output,
 ) -> Directory {
     let roles = roles::translate(source, names, out);
-    let groups = groups::translate(source, &roles, names, out);
+    let sso_source = sso.map(|it| it.source.as_str());
+    let groups = groups::translate(source, sso_source, &roles, names, out);
     let environment = settings::translate(source, &groups, out);
     for mut user in users::translate(source, sso, &roles, &groups, names, out) {
         // No publisher arrives before the rules for publishers.

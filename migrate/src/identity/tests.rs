@@ -270,6 +270,13 @@ fn a_login_ends_mapped_memberships_but_no_exclusion() {
     // Even without a known exclusion, because an API that cannot be read may have one.
     let (_, out) = run(&source, None);
     assert!(matches!(&item(&out, "g").body, Body::Group(group) if group.requires_mapping));
+    for replaces in [false, true] {
+        source.identity_providers[0].replaces_groups = replaces;
+        let (_, out) = run(&source, None);
+        assert!(
+            matches!(&item(&out, "g").body, Body::Group(group) if group.keeps_members != replaces)
+        );
+    }
     assert!(matches!(&item(&out, "ada").body, Body::User(user) if user.replaces_groups));
     source.identity_providers[0].replaces_roles = true;
     assert!(!has(&run(&source, None).1, "exclusion-outlasts-login"));

@@ -1,6 +1,6 @@
 //! Prepares the writes that create, change and delete users.
 
-use tidegate_control_access::{MEMBERSHIPS, Member, Membership, PASSWORDS, USERS, User};
+use tidegate_control_access::{EndedLink, MEMBERSHIPS, Member, Membership, PASSWORDS, USERS, User};
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite, bounded_name, lookup, resource::check_level,
 };
@@ -118,9 +118,13 @@ pub(super) fn replace(
         return Ok(PreparedWrite::default());
     }
     check_link(state, user)?;
-    let mut write = put(state, user, stored.revision)?;
     // The next login may be that of another person.
     let is_unbound = user.external_id != stored.value.external_id;
+    if is_unbound {
+        // The account's tokens and password keep working.
+        user.ended_link = Some(EndedLink::of(state, &stored.value)?);
+    }
+    let mut write = put(state, user, stored.revision)?;
     write.ops.extend(delete_tokens(state, &user.name, |token| {
         (user.disabled || is_unbound) && token.is_session
     })?);

@@ -23,6 +23,8 @@ pub struct GroupBody {
     pub api_role: Option<RoleRef>,
     /// Whether a login provider adds people to it.
     pub requires_mapping: bool,
+    /// Whether that provider does so only at their first login.
+    pub keeps_members: bool,
 }
 
 /// What an environment requires of publishers.

@@ -18,6 +18,11 @@ export function GroupFields(): ReactNode {
         label="Requires a mapping"
         description="Until single sign-on maps this group, its exclusions apply to all who log in that way."
       />
+      <SwitchField
+        path={["keepsMembers"]}
+        label="Keeps members"
+        description="A membership from a user's first single sign-on lasts until you remove it."
+      />
     </>
   );
 }

@@ -17,7 +17,7 @@ export function Component(): ReactNode {
       manifestKind="Group"
       resource={name}
       list={["Groups", "groups"]}
-      deletion="Its members lose the roles that they have through it."
+      deletion="Its members lose the roles that they have through it. Plans and pages that exclude it open to them."
       denied={(action) => rights.denied("USER", action)}
     >
       <Section title="Settings">

@@ -1,98 +1,79 @@
-//! Names the plans and pages that exclude an unknown UUID, and with it every consumer.
+//! Names the exclusions that reach more users than they name: those of an unknown UUID, and of a group that lacks its mapping.
 
-use std::collections::BTreeMap;
+use std::{cmp::Reverse, collections::BTreeSet};
 
-use tidegate_control_access::{Principal, decode};
-use tidegate_control_admin_core::{AdminError, DraftSummary, definition::PlanStage, lookup};
-use tidegate_model::{FindingCode, Kind, page::Page};
+use tidegate_control_access::{Member, Principal, USERS, User, decode, group_requires_mapping};
+use tidegate_control_admin_core::{AdminError, paging};
+use tidegate_control_admin_identity::users::{Exclusion, exclusions};
+use tidegate_model::{FindingCode, check_name};
 use tidegate_proto::admin::v1::{Finding, finding::Severity};
-use tidegate_state::{
-    ApiId, Collection as _, EnvironmentId, ResourceKind, StateReader,
-    derived::{DerivedIndex, Source},
-    query,
-};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, query};
 
 use super::doctor::{finding, names};
 
-#[derive(Clone)]
-struct Exclusion {
-    subject: String,
-    groups: Vec<String>,
-    roles: Vec<String>,
-}
-
-/// The exclusions of one environment, by the ID of their API or page.
-#[derive(Clone, Default)]
-struct Exclusions(BTreeMap<String, Vec<Exclusion>>);
-
-impl DerivedIndex for Exclusions {
-    type Scope = EnvironmentId;
-    type Error = AdminError;
-
-    fn sources(environment: &EnvironmentId) -> Vec<Source> {
-        vec![
-            Source::resources(ResourceKind::Api, environment),
-            Source::resources_from(lookup::documents(Kind::Page).resource_key(environment, "")),
-        ]
-    }
-
-    fn refresh(
-        &mut self,
-        state: &dyn StateReader,
-        environment: &EnvironmentId,
-        id: &str,
-    ) -> Result<(), AdminError> {
-        let mut found = Vec::new();
-        if let Some(api) = query::api(state, environment, &ApiId::unchecked(id))? {
-            let plans = DraftSummary::of(&api.value)?.plans.into_iter();
-            let excluding = plans
-                .filter(|plan| plan.stage != PlanStage::Closed && !plan.excluded_groups.is_empty());
-            found.extend(excluding.map(|plan| Exclusion {
-                subject: format!("plan {environment}/{}/{}", api.value.name, plan.name),
-                groups: plan.excluded_groups,
-                roles: Vec::new(),
-            }));
-        }
-        if let Some(page) = lookup::documents(Kind::Page).get(state, environment, id)? {
-            let access = decode::<Page>(&page.value)?.access;
-            if access.exclude {
-                found.push(Exclusion {
-                    subject: format!("page {environment}/{}", page.value.name),
-                    groups: access.groups,
-                    roles: access.roles,
-                });
-            }
-        }
-        match found.is_empty() {
-            true => self.0.remove(id),
-            false => self.0.insert(id.to_owned(), found),
-        };
-        Ok(())
-    }
-}
-
-pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 1], AdminError> {
-    let (principal, mut hidden) = (Principal::unrestricted(state), Vec::new());
-    for environment in query::environments(state, None, query::PAGE_MAX)?.items {
-        let index = Exclusions::of(state, &environment.value.id)?;
-        let unknown = index
-            .0
-            .values()
-            .flatten()
-            .filter(|it| principal.has_unknown_exclusion(&it.groups, &it.roles));
-        hidden.extend(unknown.map(|it| it.subject.clone()));
-    }
-    let names = names(hidden.iter().map(String::as_str));
-    let message = format!("these exclude an unknown UUID, and so every consumer: {names}");
-    let remedy = "replace each UUID with the name of its group or role";
-    Ok([(!hidden.is_empty()).then(|| {
-        finding(
-            Severity::Warning,
+pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 2], AdminError> {
+    let (principal, all) = (Principal::unrestricted(state), exclusions(state)?);
+    let unknown = all
+        .iter()
+        .filter(|it| principal.has_unknown_exclusion(&it.groups, &it.roles));
+    let warning = |code, found: Vec<String>, what: &str, remedy: &'static str| {
+        let message = format!("{what}: {}", names(found.iter().map(String::as_str)));
+        (!found.is_empty()).then(|| finding(Severity::Warning, code, message, remedy))
+    };
+    Ok([
+        warning(
             FindingCode::ExclusionUnknown,
-            message,
-            remedy,
-        )
-    })])
+            unknown.map(|it| it.subject.clone()).collect(),
+            "these exclude an unknown UUID, and so every consumer",
+            "replace each UUID with the name of its group or role",
+        ),
+        warning(
+            FindingCode::GroupUnmapped,
+            unmapped_groups(state, &all)?,
+            "plans or pages are closed to users of single sign-on until a login finds a mapping for these groups",
+            "name each in `oidc.mappings` on every node and have users log in again, or set its `requiresMapping` to false",
+        ),
+    ])
+}
+
+/// Returns the excluded groups whose required mapping the latest login of a non-member has not evaluated.
+/// Logins decide, because each node has its own mappings, which take effect only then.
+fn unmapped_groups(state: &dyn StateReader, all: &[Exclusion]) -> Result<Vec<String>, AdminError> {
+    let excluded = all.iter().flat_map(|it| &it.groups);
+    let mut required = Vec::new();
+    for name in BTreeSet::from_iter(excluded.map(|name| name.to_lowercase())) {
+        if check_name(&name).is_ok() && group_requires_mapping(state, &name)? {
+            required.push(name);
+        }
+    }
+    if required.is_empty() {
+        return Ok(required);
+    }
+    let mut users = Vec::new();
+    paging::for_each(
+        |after| USERS.list(state, EnvironmentId::NONE, after, query::PAGE_MAX),
+        |stored| users.push(decode::<User>(&stored.value)),
+    )?;
+    let mut users = users.into_iter().collect::<Result<Vec<_>, _>>()?;
+    users.retain(|user| !user.external_id.is_empty());
+    users.sort_by_key(|user| Reverse(user.last_login_ms));
+    let mut unmapped = Vec::new();
+    for name in required {
+        if !is_mapped(state, &users, &name)? {
+            unmapped.push(name);
+        }
+    }
+    Ok(unmapped)
+}
+
+fn is_mapped(state: &dyn StateReader, latest: &[User], group: &str) -> Result<bool, AdminError> {
+    let member = Member::Group(group.to_owned());
+    for user in latest {
+        if !Principal::user(state, &user.name)?.is(&member) {
+            return Ok(user.unmatched_groups.contains(group));
+        }
+    }
+    Ok(false)
 }
 
 #[cfg(test)]
@@ -100,6 +81,7 @@ mod tests {
     use serde_json::json;
     use tidegate_control_access::GROUPS;
     use tidegate_control_admin_core::testing::{Cluster, draft};
+    use tidegate_state::ApiId;
 
     use super::*;
 
@@ -109,9 +91,25 @@ mod tests {
         let plans = ["published", "closed"].map(|status| json!({"id": status, "name": status, "status": status, "excludedGroups": [ID]}));
         let mut cluster = Cluster::default();
         cluster.write(draft(&ApiId::unchecked("shop"), &json!({"plans": plans})));
-        let [found] = check(&cluster.state).unwrap();
+        let [found, _] = check(&cluster.state).unwrap();
         assert!(found.unwrap().message.ends_with("/shop/published"));
         cluster.put(GROUPS, ID, &json!({}));
-        assert_eq!(check(&cluster.state).unwrap(), [None]);
+        assert_eq!(check(&cluster.state).unwrap(), [None, None]);
+    }
+
+    #[test]
+    fn a_group_is_named_unless_the_latest_login_had_its_mapping() {
+        let plan = json!({"id": "gold", "status": "published", "excludedGroups": ["Rivals"]});
+        let mut cluster = Cluster::default();
+        cluster.write(draft(&ApiId::unchecked("shop"), &json!({"plans": [plan]})));
+        cluster.put(GROUPS, "rivals", &json!({"requiresMapping": true}));
+        let [_, found] = check(&cluster.state).unwrap();
+        assert!(found.unwrap().message.ends_with(": rivals"));
+        for (name, at, group) in [("ada", 1, "rivals"), ("bob", 2, "other")] {
+            let user = json!({"name": name, "externalId": name, "lastLoginMs": at, "unmatchedGroups": [group]});
+            cluster.put(USERS, name, &user);
+            let [_, found] = check(&cluster.state).unwrap();
+            assert_eq!(found.is_none(), group == "rivals");
+        }
     }
 }

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 use tidegate_control_access::{
-    MEMBERSHIPS, Member, Membership, Target, USERS, User, group_requires_mapping,
+    MEMBERSHIPS, Member, Membership, Target, USERS, User, group_keeps_members,
+    group_requires_mapping,
 };
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, resource};
 use tidegate_control_auth::AuthError;
@@ -268,7 +269,7 @@ impl ExternalUser {
         let mut unmatched = BTreeSet::new();
         for group in &self.mapped_groups {
             if !self.memberships.contains_key(&Target::Group(group.clone()))
-                && group_requires_mapping(state, group)?
+                && (group_requires_mapping(state, group)? || group_keeps_members(state, group)?)
             {
                 unmatched.insert(group.clone());
             }
@@ -342,9 +343,27 @@ impl ExternalUser {
                 _ => {}
             }
         }
-        write.ops.extend(wanted.values().map(Membership::put_op));
+        for mut membership in wanted.into_values() {
+            membership.is_mapped = !outlasts_claim(state, name, &membership.target)?;
+            write.ops.push(membership.put_op());
+        }
         Ok(())
     }
+}
+
+/// Returns whether `target` is a group with `keepsMembers` that no earlier login, here or in Gravitee, has denied the user.
+fn outlasts_claim(
+    state: &dyn StateReader,
+    name: &str,
+    target: &Target,
+) -> Result<bool, AdminError> {
+    let Target::Group(group) = target else {
+        return Ok(false);
+    };
+    Ok(group_keeps_members(state, group)?
+        && User::get(state, &UserId::unchecked(name))?.is_none_or(|stored| {
+            stored.value.former_login.is_none() && !stored.value.unmatched_groups.contains(group)
+        }))
 }
 
 /// A mapping may name a group, role or environment that does not exist yet.
@@ -362,16 +381,20 @@ fn unless_unknown<T>(found: Result<T, AdminError>) -> Result<Option<T>, AdminErr
 mod tests {
     use serde_json::json;
     use tidegate_control_access::GROUPS;
-    use tidegate_control_admin_core::testing::Cluster;
+    use tidegate_control_admin_core::testing::{Cluster, ENV};
+    use tidegate_proto::admin::v1::{self as proto, UpdateUserRequest};
 
     use super::*;
 
-    #[test]
-    fn a_login_records_the_required_mappings_that_it_does_not_match() {
-        let mut cluster = Cluster::default();
-        for name in ["own", "other", "unmapped"] {
-            cluster.put(GROUPS, name, &json!({"requiresMapping": true}));
-        }
+    /// Logs kim in with the claims of `groups`, of which `own`, `other` and `missing` have mappings.
+    fn log_in(cluster: &mut Cluster, groups: &[&str]) -> User {
+        let groups = groups
+            .iter()
+            .map(|name| (Target::Group((*name).to_owned()), BTreeSet::new()));
+        let role = (
+            Target::in_environment(ENV),
+            BTreeSet::from(["USER".to_owned()]),
+        );
         let external = ExternalUser {
             user: User {
                 name: UserId::unchecked("kim"),
@@ -382,10 +405,69 @@ mod tests {
             rejection: None,
             links: Vec::new(),
             name_claim: String::new(),
-            memberships: [(Target::Group("own".to_owned()), BTreeSet::new())].into(),
+            memberships: groups.chain([role]).collect(),
             mapped_groups: ["own", "other", "missing"].map(str::to_owned).into(),
         };
         let (user, _) = external.resolve(&cluster.state).unwrap();
+        let mut write = PreparedWrite::default();
+        write
+            .ops
+            .push(USERS.put_op(EnvironmentId::NONE, user.record()));
+        external
+            .map_memberships(&cluster.state, "kim", &mut write)
+            .unwrap();
+        cluster.commit(write);
+        user
+    }
+
+    fn excludes(cluster: &Cluster, group: &str) -> bool {
+        cluster
+            .principal("kim")
+            .is_excluded_by(&[group.to_owned()])
+            .unwrap()
+    }
+
+    #[test]
+    fn a_login_records_the_required_mappings_that_it_does_not_match() {
+        let mut cluster = Cluster::default();
+        for name in ["own", "other", "unmapped"] {
+            cluster.put(GROUPS, name, &json!({"requiresMapping": true}));
+        }
+        let user = log_in(&mut cluster, &["own"]);
         assert_eq!(Vec::from_iter(user.unmatched_groups), ["other"]);
+    }
+
+    #[test]
+    fn unlinking_ends_memberships_but_no_exclusion() {
+        let mut cluster = Cluster::default();
+        for name in ["own", "other", "unmapped"] {
+            cluster.put(GROUPS, name, &json!({"requiresMapping": name != "own"}));
+        }
+        log_in(&mut cluster, &["own"]);
+        let unlink = UpdateUserRequest {
+            user: "kim".to_owned(),
+            link: Some(proto::AccountLink::default()),
+            ..UpdateUserRequest::default()
+        };
+        cluster.commit(accounts::update(&cluster.state, &unlink).unwrap());
+        assert!(excludes(&cluster, "own") && excludes(&cluster, "unmapped"));
+        assert!(!excludes(&cluster, "other"));
+        let kim = cluster.principal("kim");
+        assert!(!kim.is(&Member::Group("own".to_owned())));
+        assert!(kim.former_roles(ENV).unwrap().contains("USER"));
+    }
+
+    #[test]
+    fn a_group_keeps_only_the_members_of_a_first_login() {
+        let mut cluster = Cluster::default();
+        for name in ["own", "other"] {
+            cluster.put(GROUPS, name, &json!({"keepsMembers": true}));
+        }
+        log_in(&mut cluster, &["own"]);
+        log_in(&mut cluster, &["other"]);
+        log_in(&mut cluster, &["other"]);
+        log_in(&mut cluster, &[]);
+        assert!(excludes(&cluster, "own"));
+        assert!(!excludes(&cluster, "other"));
     }
 }

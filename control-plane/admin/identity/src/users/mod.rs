@@ -1,6 +1,7 @@
 //! Users with their passwords, and the kinds `Group` and `Role`.
 
 mod declare;
+mod exclusions;
 mod groups;
 mod offboard;
 mod passwords;
@@ -11,7 +12,8 @@ mod service;
 pub(crate) use self::passwords::stored_hash;
 pub use self::{
     declare::{declare, declare_migrated},
-    groups::Groups,
+    exclusions::{Exclusion, exclusions},
+    groups::{Groups, KEEPS_MEMBERS, REQUIRES_MAPPING},
     passwords::PasswordChecks,
     rights::{PasswordRules, UserRules},
     roles::Roles,

@@ -1,10 +1,10 @@
-//! Stores groups. The memo says whether Gravitee mapped the group in the last run.
+//! Stores groups. The memo has the login settings of the last run.
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::{AdminError, resource::plain::Plain};
 use tidegate_control_admin_identity::users;
-use tidegate_migration_item::{Body, Item, RoleRef};
-use tidegate_model::access::USER;
+use tidegate_migration_item::{Body, GroupBody, Item, RoleRef};
+use tidegate_model::access::{USER, requires_mapping};
 
 use super::documents;
 use crate::importer::{Context, Importer};
@@ -44,21 +44,28 @@ impl Importer for Groups {
         }
         let mut spec =
             json!({"description": body.description, "apiRole": role.as_deref().unwrap_or(USER)});
-        cx.memo = body.requires_mapping.into();
-        if body.requires_mapping {
-            require_mapping(&mut spec);
-        }
+        cx.memo = Value::Null;
+        set_changed_settings(cx, body, &mut spec);
         documents::put(cx, KIND, &id, spec)
     }
 
     fn restrict(&self, cx: &mut Context<'_>, id: &str, item: &Item) -> Result<(), AdminError> {
-        let is_mapped = matches!(&item.body, Body::Group(body) if body.requires_mapping);
-        // Only a new mapping counts, so that an operator can turn the setting off.
-        let is_new = is_mapped && cx.memo.as_bool() != Some(true);
-        cx.memo = is_mapped.into();
-        if is_new && let Some(mut spec) = documents::observe(cx, KIND, id)? {
-            require_mapping(&mut spec);
+        if let Body::Group(body) = &item.body
+            && let Some(mut spec) = documents::observe(cx, KIND, id)?
+            && set_changed_settings(cx, body, &mut spec)
+        {
             documents::store(cx, KIND, id, spec)?;
+        }
+        Ok(())
+    }
+
+    fn merge(&self, cx: &mut Context<'_>, item: &Item) -> Result<(), AdminError> {
+        if matches!(&item.body, Body::Group(body) if body.requires_mapping)
+            && let Some(id) = cx.resolve(&item.key)?
+            && documents::observe(cx, KIND, &id)?.is_some_and(|spec| !requires_mapping(&spec))
+        {
+            let message = "it is turned off here, so the plans and pages that exclude the group are open to people whom only Gravitee's login adds to it; map the group in `oidc.mappings`, or turn it on";
+            cx.differs("mapping-not-required", users::REQUIRES_MAPPING, message);
         }
         Ok(())
     }
@@ -72,8 +79,20 @@ impl Importer for Groups {
     }
 }
 
-fn require_mapping(spec: &mut Value) {
-    if let Value::Object(fields) = spec {
-        fields.insert("requiresMapping".to_owned(), true.into());
+/// Sets only what has changed in Gravitee since the memo, so that an operator's choice stays. Returns whether anything has.
+fn set_changed_settings(cx: &mut Context<'_>, body: &GroupBody, spec: &mut Value) -> bool {
+    let [required, kept]: [bool; 2] = serde_json::from_value(cx.memo.take()).unwrap_or_default();
+    cx.memo = json!([body.requires_mapping, body.keeps_members]);
+    let mut changed = serde_json::Map::new();
+    if body.requires_mapping && !required {
+        changed.insert(users::REQUIRES_MAPPING.to_owned(), true.into());
     }
+    if body.keeps_members != kept {
+        changed.insert(users::KEEPS_MEMBERS.to_owned(), body.keeps_members.into());
+    }
+    let has_changed = !changed.is_empty();
+    if let Value::Object(fields) = spec {
+        fields.extend(changed);
+    }
+    has_changed
 }

@@ -86,7 +86,7 @@ fn a_user_whose_link_is_taken_gets_it_when_it_is_free() {
     let others = fixture
         .cluster
         .principal("kim")
-        .migrated_accounts()
+        .former_identities()
         .unwrap();
     assert_eq!(others[0].name(), Some("lee"));
     edit_kim(&mut fixture, |user| user.link = None);
@@ -101,6 +101,7 @@ fn a_new_mapping_reaches_an_edited_group_once() {
             description: description.to_owned(),
             api_role: None,
             requires_mapping,
+            keeps_members: false,
         };
         item(ItemKind::Group, "rivals", Body::Group(body))
     };
@@ -112,6 +113,13 @@ fn a_new_mapping_reaches_an_edited_group_once() {
         let found = group_requires_mapping(&fixture.cluster.state, "rivals");
         assert_eq!(found.unwrap(), expected);
     }
+    let response = fixture.put(&Groups, &rivals("changed again", true));
+    assert!(
+        response
+            .notices
+            .iter()
+            .any(|it| it.code == "mapping-not-required")
+    );
 }
 
 fn planner(letters: &str) -> Item {

@@ -97,8 +97,8 @@ pub fn may_read_page(
 pub(super) struct Reader<'a> {
     principal: Option<&'a Principal<'a>>,
     roles: BTreeSet<String>,
-    /// The roles of the caller's migrated accounts, which count only for exclusions.
-    migrated_roles: BTreeSet<String>,
+    /// The roles of the caller's migrated accounts and ended link, which count only for exclusions.
+    former_roles: BTreeSet<String>,
     /// A caller who may change the pages sees them all.
     pub is_editor: bool,
     sees_unpublished: bool,
@@ -112,11 +112,12 @@ impl<'a> Reader<'a> {
         api_id: &ApiId,
     ) -> Result<Self, ReadError> {
         let (mut roles, mut is_editor) = (BTreeSet::new(), false);
-        let mut migrated_roles = BTreeSet::new();
+        let mut former_roles = BTreeSet::new();
         if let Some(principal) = principal {
             let own = target(environment, api_id);
             is_editor = may_edit(principal, &own)?;
-            let others = principal.migrated_accounts()?;
+            let others = principal.former_identities()?;
+            former_roles = principal.former_roles(environment)?;
             for target in [
                 own,
                 Target::AllApis(environment.to_owned()),
@@ -124,14 +125,14 @@ impl<'a> Reader<'a> {
             ] {
                 roles.extend(principal.roles(&target)?);
                 for other in &others {
-                    migrated_roles.extend(other.roles(&target)?);
+                    former_roles.extend(other.roles(&target)?);
                 }
             }
         }
         Ok(Self {
             principal,
             roles,
-            migrated_roles,
+            former_roles,
             is_editor,
             sees_unpublished: false,
         })
@@ -167,7 +168,7 @@ impl<'a> Reader<'a> {
             None => page.visibility == Visibility::Public && access.is_empty(),
             Some(_) if access.is_empty() => true,
             Some(principal) if access.exclude => {
-                let mut roles = self.roles.union(&self.migrated_roles);
+                let mut roles = self.roles.union(&self.former_roles);
                 !(roles.any(|name| access.roles.contains(name))
                     || principal.has_unknown_exclusion(&access.groups, &access.roles)
                     || principal.is_excluded_by(&access.groups).unwrap_or(true))

@@ -45,6 +45,7 @@ pub const GROUP: PlainKind = PlainKind {
         validate(spec, user_group::SHAPE, |at| {
             at.text("apiRole", ROLE_NAME_BYTES_MAX);
             at.is_set(user_group::requiresMapping);
+            at.is_set(user_group::keepsMembers);
         })
     },
 };
@@ -156,6 +157,12 @@ pub fn requires_mapping(group: &Value) -> bool {
     JsonCursor::root(group, &ViolationCollector::default()).is_set(user_group::requiresMapping)
 }
 
+/// Returns whether the valid document of a group sets `keepsMembers`.
+#[must_use]
+pub fn keeps_members(group: &Value) -> bool {
+    JsonCursor::root(group, &ViolationCollector::default()).is_set(user_group::keepsMembers)
+}
+
 fn validate(spec: &Value, object: Shape, read: fn(&JsonCursor<'_>)) -> Vec<Violation> {
     let collector = ViolationCollector::default();
     let at = JsonCursor::root(spec, &collector);
@@ -182,8 +189,10 @@ object! {
         description: Text,
         /// The role that the group gets in an API whose definition lists it.
         apiRole: Text.or(USER),
-        /// Whether plans and pages that exclude the group also exclude users of single sign-on whose last login had no mapping for it.
+        /// Whether plans and pages that exclude the group also exclude users of single sign-on whose last login had no mapping for it. If omitted, it keeps its value.
         requiresMapping: flag(false),
+        /// Whether a membership that a mapping gives at a user's first login outlasts the claim. If omitted, it keeps its value.
+        keepsMembers: flag(false),
     }
 
     environment {

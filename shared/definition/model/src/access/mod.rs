@@ -10,8 +10,8 @@ pub use self::{
     built_in::{ADMIN, LEAD, OWNER, PRIMARY_OWNER, USER, built_in_role, built_in_roles},
     kinds::{
         DESCRIPTION_CHARS_MAX, ENVIRONMENT, GROUP, ROLE, RestrictedTags, default_api_role,
-        media_bytes_max, minimum_score, requires_mapping, requires_review, restricted_tags,
-        reviewers,
+        keeps_members, media_bytes_max, minimum_score, requires_mapping, requires_review,
+        restricted_tags, reviewers,
     },
     manifests::{
         AccountLink, MEMBERS, MemberSpec, MembersSpec, MembersTarget, ROLES_MAX, USER_MANIFEST,

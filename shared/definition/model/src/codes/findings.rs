@@ -104,6 +104,8 @@ codes! {
             => "Run `tidegate lint` on the step's file, and follow the warning.",
         ExclusionUnknown = "EXCLUSION_UNKNOWN": "A plan or page excludes an unknown UUID, so it is hidden from every consumer."
             => "Replace the UUID with the name of the group or role. Existing subscriptions keep working.",
+        GroupUnmapped = "GROUP_UNMAPPED": "Logins have found no mapping for a group with `requiresMapping`, so the plans and pages that exclude it are closed to users of single sign-on."
+            => "Name the group in `oidc.mappings` on every node and have users log in again, or set `requiresMapping: false`.",
         RoutesOverlap = "ROUTES_OVERLAP": "An API takes requests from another API."
             => "Unless that is intended, change a host or a path.",
         NamesCollide = "NAMES_COLLIDE": "One name or ID identifies several resources."
