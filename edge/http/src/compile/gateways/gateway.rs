@@ -52,14 +52,16 @@ impl CompiledGateway {
         self.keyless.api.id.as_str()
     }
 
-    /// Adds or removes a Route. A listener that does not exist is skipped; the control plane reports it.
+    /// Adds or removes a Route. The port of a listener that does not exist is unknown, so its protected rules guard all ports.
     pub(super) fn edit(&mut self, edit: Edit, route: &Attachment) {
         for listener in &route.listeners {
-            if let Some((port, key)) = self.listeners.get(&*listener.name)
-                && let Some(port) = self.ports.get_mut(port)
-            {
+            let known = self.listeners.get(&*listener.name);
+            let key = known.map(|it| it.1.as_str());
+            let numbers = known.map_or(0..=u16::MAX, |it| it.0..=it.0);
+            let own_host = listener.hosts.is_empty().then_some(key.unwrap_or_default());
+            for (_, port) in self.ports.range_mut(numbers) {
                 let hosts = listener.hosts.iter().map(|it| host_key(Some(it.as_str())));
-                for host in hosts.chain(listener.hosts.is_empty().then_some(key.as_str())) {
+                for host in hosts.chain(own_host) {
                     port.edit(edit, key, host, &route.candidates);
                 }
             }

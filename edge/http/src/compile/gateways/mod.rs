@@ -7,6 +7,7 @@ mod keyless;
 mod matcher;
 mod method_override;
 mod path;
+mod path_override;
 mod port;
 mod route;
 mod set;

@@ -1,7 +1,7 @@
 //! Selects the rule for a request on one port of a Gateway.
 //!
 //! A rule bound to an API is *protected*: another namespace gets none of its requests without that API's consent, however
-//! specific its match or its listener is.
+//! specific its match or its listener is. They stay protected when its own listener is removed, or no longer gets them.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -13,6 +13,7 @@ use super::{
     host_index::HostIndex,
     matcher::{Comparison, MatchInput},
     method_override::method_overrides,
+    path_override::path_overrides,
     route::{Candidate, CompiledRule, RuleApi},
 };
 use crate::compile::CompiledSnapshot;
@@ -81,11 +82,13 @@ pub(super) enum Edit {
 #[derive(Clone, Debug)]
 pub(crate) struct CompiledPort {
     listeners: ByHost<Listener>,
+    /// The rules that name an API, and whose listener does not exist or lacks their host. They serve nothing.
+    detached: Arc<Listener>,
     /// The number of entries in its indexes whose rule names an API.
     protected: usize,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 struct Listener {
     /// Its owner, unless that is the Gateway's.
     namespace: Option<String>,
@@ -103,35 +106,32 @@ impl CompiledPort {
         });
         Self {
             listeners: listeners.collect(),
+            detached: Arc::default(),
             protected: 0,
         }
     }
 
-    /// Adds or removes matches. `listener` and `host` are host keys.
+    /// Adds or removes matches. `host` is a host key, and so is `listener` if that exists.
     pub(super) fn edit(
         &mut self,
         edit: Edit,
-        listener: &str,
+        listener: Option<&str>,
         host: &str,
         candidates: &[Arc<Candidate>],
     ) {
-        let Some(listener) = self.listeners.get_mut(listener).map(Arc::make_mut) else {
-            return;
-        };
-        let index = Arc::make_mut(listener.hosts.entry(host.into()).or_default());
-        for candidate in candidates {
-            let is_protected = candidate.rule.api != RuleApi::Keyless;
-            match edit {
-                Edit::Attach => {
-                    self.protected += usize::from(index.insert(candidate) && is_protected)
-                }
-                Edit::Detach => {
-                    self.protected -= usize::from(index.remove(candidate) && is_protected)
-                }
-            }
+        let mut changed = 0;
+        if let Some(listener) = listener.and_then(|key| self.listeners.get_mut(key)) {
+            changed += Arc::make_mut(listener).edit(edit, host, candidates.iter());
         }
-        if index.is_empty() {
-            listener.hosts.remove(host);
+        if !host_keys(host).any(|key| Some(key) == listener) {
+            let named = candidates
+                .iter()
+                .filter(|it| it.rule.api != RuleApi::Keyless);
+            changed += Arc::make_mut(&mut self.detached).edit(edit, host, named);
+        }
+        match edit {
+            Edit::Attach => self.protected += changed,
+            Edit::Detach => self.protected -= changed,
         }
     }
 
@@ -186,6 +186,7 @@ impl CompiledPort {
             match self.find_permitted(listener, lenient) {
                 Some(other) if other.rule.route.is_reserved => Err(Unmatched::NotFound),
                 Some(other) if lenient.is_other_api(other, found) => Err(ambiguous(other)),
+                _ if self.is_guarded(listener, found, lenient) => Err(Unmatched::NotFound),
                 _ => Ok(()),
             }
         };
@@ -211,7 +212,39 @@ impl CompiledPort {
                 _ => check_bypass(input)?,
             }
         }
+        for path in path_overrides(parts).ok_or_else(|| ambiguous(found))? {
+            check_bypass(&MatchInput::new(parts, host, &path))?;
+            check_overrides(&path)?;
+        }
         Ok(found)
+    }
+
+    /// Whether a protected rule that is not on `listener` would win the request from `found` if they shared a listener.
+    fn is_guarded(&self, listener: &Listener, found: &Candidate, search: Search<'_>) -> bool {
+        let (host, apis) = (search.input.host, search.apis);
+        let listeners = || host_keys(host).filter_map(|key| self.listeners.get(key));
+        let mut others = listeners().skip(1).chain([&self.detached]);
+        !found.rule.only_redirects_to_https
+            && others.any(|other| {
+                let Some(guard) = other.find(search, |rule| protects(rule, apis)) else {
+                    return false;
+                };
+                if guard.rule.api == found.rule.api || listener.host_len(guard, host).is_some() {
+                    return false;
+                }
+                // A rule that is on both listeners gains no precedence from the host of the more specific one.
+                let found_host = other
+                    .host_len(found, host)
+                    .or_else(|| listeners().find_map(|it| it.host_len(found, host)));
+                let precedes = (found_host, &found.precedence)
+                    > (other.host_len(guard, host), &guard.precedence);
+                // Nor may a rule without an API win by the host of a listener that has replaced the guard's.
+                let is_specific =
+                    !Arc::ptr_eq(other, &self.detached) || found.precedence >= guard.precedence;
+                let is_permitted = protects(&found.rule, apis)
+                    || (is_specific && shares_with(&guard.rule, &found.rule.route.namespace, apis));
+                !(precedes && is_permitted && search.accepts(found))
+            })
     }
 
     /// Returns the best match, or the protected one whose request it may not take.
@@ -232,6 +265,8 @@ impl CompiledPort {
         }
         listener
             .find(search, |rule| protects(rule, apis))
+            // A rule that has just lost its consent has no reservation yet.
+            .or_else(|| listener.find(search, |rule| matches!(rule.api, RuleApi::Named(_))))
             .filter(|it| !shares_with(&it.rule, &best.rule.route.namespace, apis))
             .or(Some(best))
     }
@@ -253,6 +288,35 @@ impl CompiledPort {
 }
 
 impl Listener {
+    /// Returns the number of added or removed matches whose rule names an API.
+    fn edit<'c>(
+        &mut self,
+        edit: Edit,
+        host: &str,
+        candidates: impl Iterator<Item = &'c Arc<Candidate>>,
+    ) -> usize {
+        let index = Arc::make_mut(self.hosts.entry(host.into()).or_default());
+        let mut changed = 0;
+        for candidate in candidates {
+            let is_changed = match edit {
+                Edit::Attach => index.insert(candidate),
+                Edit::Detach => index.remove(candidate),
+            };
+            changed += usize::from(is_changed && candidate.rule.api != RuleApi::Keyless);
+        }
+        if index.is_empty() {
+            self.hosts.remove(host);
+        }
+        changed
+    }
+
+    /// Returns the length of the most specific key of `host` under which it has a match.
+    fn host_len(&self, candidate: &Candidate, host: &str) -> Option<usize> {
+        host_keys(host)
+            .find(|&key| self.hosts.get(key).is_some_and(|it| it.contains(candidate)))
+            .map(str::len)
+    }
+
     /// Returns the best match among the rules that are `eligible`.
     fn find(
         &self,
@@ -269,9 +333,10 @@ impl Listener {
 }
 
 /// Whether a rule keeps its requests from other namespaces. It does so while its API is stopped, but not if that API denies it.
+/// A reservation lasts until the control plane removes it.
 fn protects(rule: &CompiledRule, apis: &CompiledSnapshot) -> bool {
     matches!(rule.api, RuleApi::Named(_))
-        && consent(rule, &rule.route.namespace, apis) != Some(false)
+        && (rule.route.is_reserved || consent(rule, &rule.route.namespace, apis) != Some(false))
 }
 
 /// Whether `namespace` may take requests of a protected rule.

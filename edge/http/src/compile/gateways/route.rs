@@ -10,7 +10,7 @@ use tidegate_edge_core::{
 };
 use tidegate_model::{
     ApiId,
-    gateway::{Parent, Precedence, Rank, RouteObject, Rule, keyless_api_id},
+    gateway::{Parent, PortProtocol, Precedence, Rank, RouteObject, Rule, keyless_api_id},
 };
 
 use super::matcher::Matcher;
@@ -42,6 +42,8 @@ pub(crate) struct CompiledRule {
     pub(crate) route: Arc<RouteInfo>,
     pub(crate) api: RuleApi,
     pub(crate) action: RuleAction,
+    /// Whether it sends clients to the same URL with HTTPS, and so takes no request from the rules of other listeners.
+    pub(super) only_redirects_to_https: bool,
 }
 
 /// One match of a rule.
@@ -142,6 +144,7 @@ impl Attachment {
                 route: Arc::clone(&rule.route),
                 api: rule.api.clone(),
                 action: RuleAction::failing(Arc::clone(rule.action.label()), cause),
+                only_redirects_to_https: false,
             });
         }
         failing
@@ -212,6 +215,7 @@ impl Compiler<'_> {
                 route: Arc::clone(&self.info),
                 api,
                 action,
+                only_redirects_to_https: only_redirects_to_https(rule),
             });
             for (matcher, precedence) in matchers {
                 let (position, rule) = (candidates.len(), Arc::clone(&rule));
@@ -236,6 +240,15 @@ impl Compiler<'_> {
         }
         action
     }
+}
+
+fn only_redirects_to_https(rule: &Rule) -> bool {
+    // The flows of an API, and a mirror, would see the request.
+    rule.api.is_none()
+        && rule.filters.mirrors.is_empty()
+        && rule.filters.redirect.as_ref().is_some_and(|it| {
+            it.scheme == Some(PortProtocol::Https) && it.host.is_none() && it.path.is_none()
+        })
 }
 
 /// Returns the valid matches of a rule, and the error of the first other one.

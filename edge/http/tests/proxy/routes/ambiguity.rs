@@ -139,6 +139,18 @@ fn a_method_override_bypasses_no_api() {
 }
 
 #[test]
+fn a_path_override_bypasses_no_api() {
+    let edge = check(&[json!({"path": {"prefix": "/a"}})], &[], &[]);
+    for name in ["x-original-url", "x-rewrite-url"] {
+        for value in ["/a?b", "/A", "/a;v=1", "/b/../a", "http://a.test/a", "a"] {
+            assert_eq!(edge.winner("GET /", &[(name, value)]), "404", "{value}");
+        }
+        assert_eq!(edge.winner("GET /", &[(name, "/b")]), "rest");
+        assert_eq!(edge.winner("GET /a", &[(name, "/a/b")]), "paid");
+    }
+}
+
+#[test]
 fn a_list_in_a_header_bypasses_no_api() {
     let paid = ["all", "a, b"].map(|it| json!({"headers": [{"name": "view", "value": it}]}));
     let edge = check(&paid, &[], &[]);

@@ -97,7 +97,11 @@ impl RoutedEdge {
     }
 
     pub fn set_listeners(&self, listeners: &Value) {
-        let spec = json!({"tag": "eu", "ports": [{"port": 80, "listeners": listeners}]});
+        self.set_ports(&json!([{"port": 80, "listeners": listeners}]));
+    }
+
+    pub fn set_ports(&self, ports: &Value) {
+        let spec = json!({"tag": "eu", "ports": ports});
         let gateway = LoadedGateway {
             spec: serde_json::from_value(spec).unwrap(),
             backend_identity: None,

@@ -129,6 +129,21 @@ impl Model {
             .min_by_key(|it| (it.host, it.kind, Reverse(it.path.len()), it.created))
     }
 
+    /// Whether a protected rule of a wider listener keeps the request from `found`.
+    fn is_guarded(&self, found: &Spec, host: &str, path: &str) -> bool {
+        let order = |it: &Spec| (it.host, it.kind, Reverse(it.path.len()));
+        let protects = found.api.is_some() && self.consent(found, found.namespace) != Some(false);
+        let wider = (0..3).filter(|it| covers(*it, host)).skip(1);
+        wider
+            .filter_map(|it| self.best(it, host, path, true))
+            .any(|guard| {
+                let is_permitted = protects
+                    || guard.namespace == found.namespace
+                    || self.consent(guard, found.namespace) == Some(true);
+                guard.api != found.api && (!is_permitted || order(guard) <= order(found))
+            })
+    }
+
     /// Returns the winner by the standard, and the protected rule that overrides it.
     fn select(&self, host: &str, path: &str) -> [Option<&Spec>; 2] {
         let listener = (0..3).find(|it| covers(*it, host)).unwrap();
@@ -137,7 +152,15 @@ impl Model {
             .find(|it| self.owners[*it].is_none())
             .unwrap_or(2);
         let order = (listener + 1..=last).chain([listener]);
-        let mut protected = order.filter_map(|it| self.best(it, host, path, true));
+        let denied = self
+            .routes
+            .values()
+            .filter(|it| it.listener == listener && it.api.is_some() && it.matches(host, path))
+            .min_by_key(|it| (it.host, it.kind, Reverse(it.path.len()), it.created));
+        let mut protected = order.filter_map(|it| {
+            self.best(it, host, path, true)
+                .or(denied.filter(|_| it == listener))
+        });
         let overriding = protected.find(|it| {
             let taker = match it.listener == listener {
                 true => winner.unwrap().namespace,
@@ -161,6 +184,7 @@ fn random_changes_give_the_results_of_a_naive_matcher() {
                 overridden += usize::from(overriding.is_some());
                 let expected = match overriding.or(winner) {
                     None => "404",
+                    Some(it) if model.is_guarded(it, host, path) => "404",
                     Some(it)
                         if it.api.is_some() && model.consent(it, it.namespace) != Some(true) =>
                     {

@@ -6,6 +6,7 @@ mod backends;
 mod filters;
 pub mod fixture;
 mod isolation;
+mod listeners;
 mod literal;
 mod matching;
 mod protection;

@@ -47,8 +47,8 @@ fn a_listener_of_another_namespace_takes_no_protected_request() {
     );
     for (owner, expected) in [
         (Some("blog"), ["orders", "orders", "404"]),
-        (Some("shop"), ["blog", "404", "404"]),
-        (None, ["blog", "404", "404"]),
+        (Some("shop"), ["404", "404", "404"]),
+        (None, ["404", "404", "404"]),
     ] {
         edge.set_listeners(
             &json!([{"name": "web"}, {"name": "set", "host": "gateway.test", "namespace": owner}]),
@@ -128,6 +128,8 @@ fn a_reservation_serves_nothing_and_holds_back_only_other_namespaces() {
         "eu.blog",
         &route("blog", json!([rule("blog", prefix("/old/7"))])),
     );
+    assert_eq!(edge.winner("GET /old/7", &[]), "404");
+    edge.set_apis(&apis([consenting("orders", &["typo"])]));
     assert_eq!(edge.winner("GET /old/7", &[]), "404");
     edge.set_apis(&apis([consenting("orders", &["shop", "blog"])]));
     assert_eq!(edge.winner("GET /old/7", &[]), "blog");
