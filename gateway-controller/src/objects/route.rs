@@ -23,7 +23,10 @@ impl Route {
             return;
         };
         let RouteSpec {
-            parent_refs, rules, ..
+            parent_refs,
+            rules,
+            are_rules_unknown,
+            ..
         } = &mut self.spec;
         if parent_refs.is_empty() || errors.iter().any(|it| it.is_in("spec.parentRefs")) {
             // The status still says where the route was attached, also after a restart.
@@ -40,9 +43,11 @@ impl Route {
         }
         if let Some(earlier) = earlier.filter(|_| rules.is_empty()) {
             rules.clone_from(&earlier.spec.rules);
+            *are_rules_unknown = earlier.spec.are_rules_unknown;
         }
         if rules.is_empty() {
             rules.push(RuleSpec::default());
+            *are_rules_unknown = true;
         }
         for rule in rules {
             rule.error = Some(error.to_string().into());
@@ -58,6 +63,9 @@ pub(crate) struct RouteSpec {
     #[serde(deserialize_with = "read_rules")]
     pub rules: Vec<RuleSpec>,
     pub use_default_gateways: Option<String>,
+    /// Whether `rules` is a placeholder, because no version that this process has seen was readable.
+    #[serde(skip)]
+    pub are_rules_unknown: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]

@@ -172,8 +172,10 @@ impl Desired {
         // New routes get what the stored ones leave of a share.
         ordered.sort_by_key(|&(_, is_stored)| !is_stored);
         for (key, is_stored) in ordered {
-            let (mut summary, route) = translate::route(&self.context(), key);
+            let stored = differ.protected_parents(&id(key));
+            let (mut summary, route) = translate::route(&self.context(), key, stored);
             match route.filter(|_| self.shares.admit(key, &mut summary, is_stored)) {
+                Some(_) if summary.keeps_stored => differ.keep(&id(key)),
                 Some(route) => differ.put(Manifest::route(&summary.name, &route)),
                 None => differ.remove(Kind::Route.id(&summary.name)),
             }

@@ -5,7 +5,7 @@ use std::{
     mem,
 };
 
-use tidegate_model::gateway::{Problem, Reason};
+use tidegate_model::gateway::{Parent, Problem, Reason};
 use tidegate_proto::admin::v1::GetRoutingStatusResponse;
 use tokio::time::Instant;
 
@@ -67,7 +67,7 @@ impl Differ {
     }
 
     /// Declares that a resource should stay as it is stored.
-    fn keep(&mut self, id: &Id) {
+    pub(crate) fn keep(&mut self, id: &Id) {
         self.changes.remove(id);
     }
 
@@ -94,6 +94,14 @@ impl Differ {
 
     pub(crate) fn is_own(&self, id: &Id) -> bool {
         self.stored.get(id).is_some_and(|stored| stored.is_own)
+    }
+
+    /// Returns the parents of a stored route of this controller, if it names an API.
+    pub(crate) fn protected_parents(&self, id: &Id) -> &[Parent] {
+        match self.stored.get(id) {
+            Some(stored) if stored.is_own => &stored.protected_parents,
+            _ => &[],
+        }
     }
 
     fn change(&mut self, id: Id, manifest: Option<Manifest>) {
@@ -164,6 +172,7 @@ impl Differ {
             etag,
             is_own: true,
             bound_ports: manifest.bound_ports.clone(),
+            protected_parents: manifest.protected_parents(),
             write: self.writes,
         };
         self.unpolled.insert(manifest.id.clone());

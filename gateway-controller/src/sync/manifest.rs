@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use tidegate_model::{
     Edition,
     document::{PlainKind, managed_by},
-    gateway::{GATEWAY, Gateway, Port, ROUTE, Rank, Route},
+    gateway::{GATEWAY, Gateway, Parent, Port, ROUTE, Rank, Route},
 };
 
 /// The kinds that the controller writes, in the order of writing.
@@ -71,6 +71,14 @@ impl Manifest {
         }
     }
 
+    pub(super) fn protected_parents(&self) -> Box<[Parent]> {
+        self.protected
+            .iter()
+            .flat_map(|it| &it.parents)
+            .cloned()
+            .collect()
+    }
+
     fn new(id: Id, spec: &impl Serialize) -> Self {
         let manifest = json!({
             "apiVersion": Edition::V1.api_version(),
@@ -97,6 +105,8 @@ pub(crate) struct Stored {
     pub(super) etag: String,
     pub(super) is_own: bool,
     pub(super) bound_ports: Vec<u16>,
+    /// The parents of a route that names an API.
+    pub(super) protected_parents: Box<[Parent]>,
     /// The number of the write that stored it, or of the list that found it.
     pub(super) write: u64,
 }
@@ -108,12 +118,17 @@ impl Stored {
             Kind::Gateway => Gateway::read(document).map(|it| Manifest::gateway(&id.name, &it)),
             Kind::Route => Route::read(document).map(|it| Manifest::route(&id.name, &it)),
         };
+        let protected_parents = manifest
+            .as_ref()
+            .map(Manifest::protected_parents)
+            .unwrap_or_default();
         let (digest, ports) = manifest.ok().map(|it| (it.digest, it.bound_ports)).unzip();
         Self {
             digest,
             etag,
             is_own: managed_by(document) == Some(manager),
             bound_ports: ports.unwrap_or_default(),
+            protected_parents,
             write: 0,
         }
     }

@@ -2,10 +2,12 @@
 
 use tidegate_model::gateway::NAME_BYTES_MAX;
 
-use crate::objects::{Key, ObjectKind};
+use crate::objects::{Key, ObjectKind, gateway::ListenerSpec};
 
 const DIGEST_DIGITS: usize = 16;
 const LABEL_BYTES_MAX: usize = 63;
+/// Leaves room for the prefix of a detached parent.
+const LISTENER_BYTES_MAX: usize = 200;
 
 /// Returns the name of the manifest of a Gateway or a route.
 pub(crate) fn manifest(tag: &str, key: &Key) -> String {
@@ -30,12 +32,18 @@ pub(crate) fn route_key(manifest: &str) -> Option<Key> {
         .find(|key| !name.contains('_') && self::manifest(tag, key) == manifest)
 }
 
-/// Returns the name that a listener of a Gateway or a ListenerSet has in manifests.
-pub(super) fn listener(owner: &Key, name: &str) -> String {
-    match owner.kind {
-        ObjectKind::ListenerSet => format!("{}/{name}", owner.qualified_name()),
-        _ => name.to_owned(),
-    }
+/// Returns the name that a listener of a Gateway or a ListenerSet has in manifests. It is made of the port and the hostname,
+/// so that renaming a listener changes no manifest.
+pub(super) fn listener(owner: &Key, spec: &ListenerSpec) -> String {
+    let address = match &spec.hostname {
+        Some(host) => format!("{}/{host}", spec.port),
+        None => spec.port.to_string(),
+    };
+    let name = match owner.kind {
+        ObjectKind::ListenerSet => format!("{}/{address}", owner.qualified_name()),
+        _ => address,
+    };
+    shorten(&name, LISTENER_BYTES_MAX)
 }
 
 /// Returns the name of a Gateway's Service, which is a DNS label.

@@ -120,7 +120,7 @@ impl PortBuilder<'_> {
             PortProtocol::Https => self.client_validation(listener)?,
         };
         let entry = GatewayListener {
-            name: names::listener(owner, &listener.spec.name),
+            name: names::listener(owner, &listener.spec),
             host: listener.spec.hostname.clone(),
             namespace: (owner.namespace != self.gateway.namespace).then(|| owner.namespace.clone()),
             certificates,

@@ -40,7 +40,7 @@ pub(super) fn attach(
         for listener in accepting.iter().flatten().filter(|it| it.in_manifest) {
             let entry = Parent {
                 gateway: names::manifest(&ctx.settings.tag, &state.gateway),
-                listener: names::listener(parent, &listener.spec.name),
+                listener: names::listener(parent, &listener.spec),
                 hosts: hosts(spec, listener)
                     .into_iter()
                     .map(str::to_owned)

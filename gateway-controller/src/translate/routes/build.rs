@@ -1,8 +1,8 @@
 //! Builds the manifest and the summary of a route.
 
-use tidegate_model::gateway::Route;
+use tidegate_model::gateway::{Parent, Route};
 
-use super::{attachment::attach, backends::Resolver, grpc, rules, summary::RouteSummary};
+use super::{attachment::attach, backends::Resolver, detached, grpc, rules, summary::RouteSummary};
 use crate::{
     objects::{Key, ObjectKind},
     translate::{cause::Reason, context::Context, names},
@@ -10,7 +10,9 @@ use crate::{
 
 /// Translates a route. It has no manifest if it is deleted, is attached to no listener of this
 /// controller, or has no rule that can match.
-pub fn route(ctx: &Context<'_>, key: &Key) -> (RouteSummary, Option<Route>) {
+///
+/// `stored` has the parents of its stored version, if that names an API. Such a route keeps its manifest while it is detached.
+pub fn route(ctx: &Context<'_>, key: &Key, stored: &[Parent]) -> (RouteSummary, Option<Route>) {
     let mut summary = RouteSummary {
         name: names::manifest(&ctx.settings.tag, key),
         ..RouteSummary::default()
@@ -19,11 +21,14 @@ pub fn route(ctx: &Context<'_>, key: &Key) -> (RouteSummary, Option<Route>) {
         return (summary, None);
     };
     summary.generation = object.metadata.generation;
-    let (attachments, parents) = attach(ctx, key, &object.spec);
-    if attachments.is_empty() {
+    let (attachments, mut parents) = attach(ctx, key, &object.spec);
+    let is_detached =
+        !stored.is_empty() && detached::lacks_parent(ctx.cluster, key, &object.spec, &attachments);
+    if attachments.is_empty() && !is_detached {
         return (summary, None);
     }
     summary.attachments = attachments;
+    summary.keeps_stored = object.spec.are_rules_unknown && !stored.is_empty() && parents == stored;
 
     let mut resolver = Resolver::new(ctx.cluster, key);
     let (mut rules, errors) = rules::translate(&mut resolver, &object.spec.rules);
@@ -39,6 +44,9 @@ pub fn route(ctx: &Context<'_>, key: &Key) -> (RouteSummary, Option<Route>) {
         // The standard prescribes the first two words.
         let message = format!("Dropped Rule or match: {list}");
         summary.partially_invalid = Some(Box::new(Reason::UnsupportedValue.because(message)));
+    }
+    if is_detached && rules.iter().any(|rule| rule.api.is_some()) {
+        detached::keep_lost(&mut parents, stored);
     }
     // Invalid rules are deployed too, or their requests would reach a less protected route.
     let manifest = (!parents.is_empty() && !rules.is_empty()).then(|| Route {

@@ -3,6 +3,7 @@
 mod attachment;
 mod backends;
 mod build;
+mod detached;
 mod filters;
 mod grpc;
 mod matches;

@@ -12,6 +12,8 @@ pub struct RouteSummary {
     pub name: String,
     /// Whether the route counts in the share of its namespace.
     pub(crate) is_counted: bool,
+    /// Whether the stored manifest must stay, because only that still has the protected rules.
+    pub(crate) keeps_stored: bool,
     pub(in crate::translate) generation: i64,
     pub(in crate::translate) attachments: Vec<Attachment>,
     /// The Services and ConfigMaps that the translation looked up, sorted.

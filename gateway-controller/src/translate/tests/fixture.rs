@@ -174,10 +174,15 @@ impl Fixture {
             gateways: &self.gateways,
         };
         let mut patches = Vec::new();
-        self.routes.clear();
+        let stored = std::mem::take(&mut self.routes);
         for key in self.cluster.routes.keys() {
-            let (summary, manifest) = translate::route(&ctx, key);
-            if let Some(manifest) = manifest {
+            let protected = stored.get(key).filter(|it| it.apis().next().is_some());
+            let parents = protected
+                .map(|it| it.parents.as_slice())
+                .unwrap_or_default();
+            let (summary, manifest) = translate::route(&ctx, key, parents);
+            let kept = protected.filter(|_| summary.keeps_stored).cloned();
+            if let Some(manifest) = kept.or(manifest) {
                 check_resource_name("eu", &summary.name).unwrap();
                 Route::read(&json!(manifest)).unwrap();
                 self.routes.insert(key.clone(), manifest);

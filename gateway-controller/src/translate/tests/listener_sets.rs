@@ -120,7 +120,7 @@ fn a_route_reaches_the_listeners_of_a_set_only_through_the_set() {
     f.reconcile();
     f.check(ROUTE, "/parents/0", "Accepted=False/NoMatchingParent");
     f.check(ROUTE, "/parents/1", "Accepted=True");
-    assert_eq!(f.route().parents[0].listener, "team/z/own");
+    assert_eq!(f.route().parents[0].listener, "team/z/80/team.test");
     assert_eq!(
         f.manifest().ports[0].listeners[1].namespace.as_deref(),
         Some("team")

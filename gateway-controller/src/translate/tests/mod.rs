@@ -1,3 +1,4 @@
+mod detached;
 mod fixture;
 mod gateways;
 mod grpc;
