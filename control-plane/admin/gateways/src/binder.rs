@@ -55,7 +55,8 @@ impl<'a> Binder<'a> {
             return Ok(());
         };
         self.lock(id)?;
-        let remainder = reservation::remainder(self.resolver, entry);
+        let is_awaited = self.resolver.is_awaited(id, &entry.object);
+        let remainder = reservation::remainder(self.resolver, entry, is_awaited);
         if remainder.is_none() {
             self.release(id, entry)?;
         }
@@ -78,7 +79,7 @@ impl<'a> Binder<'a> {
                 owners.push(key::resource(ResourceKind::Api, environment, api));
             }
         }
-        if !owners.is_empty() && reservation::edited_route(id).is_none() {
+        if !owners.is_empty() && stored::edited_route(id).is_none() {
             let record = DocumentRecord {
                 owners,
                 ..record(id, &binding)
@@ -107,6 +108,7 @@ impl<'a> Binder<'a> {
                 None => self.reserve(id)?,
             }
             bytes += stored::object_bytes(state, &entry.version.object_hash)?.len();
+            bytes += encode(&entry.binding.inherited).len();
             if bytes > BYTES_PER_WRITE {
                 break;
             }
@@ -139,6 +141,7 @@ impl<'a> Binder<'a> {
             };
             for (id, route) in routes {
                 added.push((id, self.add(id, route, numbers, cause)?));
+                self.reserve_dropped(id);
             }
         }
         for (id, was_suspended) in added {
@@ -149,7 +152,7 @@ impl<'a> Binder<'a> {
                     true => "that are still reserved for the",
                     false => "of the",
                 };
-                let other = reservation::edited_route(other).unwrap_or(other.as_str());
+                let other = stored::edited_route(other).unwrap_or(other.as_str());
                 let message = format!(
                     "rules[{rule}] of the route {id:?} may match requests {whose} route {other:?}, {reason}"
                 );
@@ -159,10 +162,38 @@ impl<'a> Binder<'a> {
                 ));
             }
             if let Some(Some((object, binding))) = self.written.get_mut(id) {
-                for rule in denials.rules {
+                for rule in denials.rules.into_keys() {
                     object.route.rules[rule].suspended = true;
                     binding.matches[rule].fill(LAST);
                 }
+            }
+            // Again, for the rules that are now suspended.
+            self.reserve_dropped(id);
+            self.release_resumed(id)?;
+        }
+        Ok(())
+    }
+
+    /// Reserves the protected requests that a written route has lost.
+    fn reserve_dropped(&mut self, id: &str) {
+        let versions = self.resolver.index.route(id).zip(self.current(id));
+        let dropped =
+            versions.and_then(|(old, new)| reservation::dropped(self.resolver, old, new.object));
+        if dropped.is_some() {
+            self.set(&stored::id_of_edit(id, self.sequence), dropped);
+        }
+    }
+
+    /// Ends the reservations of a written route whose requests it serves again.
+    fn release_resumed(&mut self, route: &str) -> Result<(), AdminError> {
+        let resolver = self.resolver;
+        for (id, entry) in reservation::of_edits(resolver.index, route) {
+            let is_resumed = self
+                .current(route)
+                .is_some_and(|it| reservation::dropped(resolver, entry, it.object).is_none());
+            if is_resumed && self.current(id).is_some() {
+                self.release(id, entry)?;
+                self.set(id, None);
             }
         }
         Ok(())
@@ -225,14 +256,22 @@ impl<'a> Binder<'a> {
         } = self.resolver;
         let known = ROUTE_LOCKS.get(state, environment, id)?;
         let known = known.map(|it| decode::<Binding>(&it.value)).transpose()?;
-        let (mut object, mut binding) = self.resolver.resolve(route, &known.unwrap_or_default())?;
+        let mut known = known.unwrap_or_default();
+        for (_, reserved) in reservation::of_edits(index, id) {
+            for (name, api) in &reserved.binding.apis {
+                known
+                    .apis
+                    .entry(name.clone())
+                    .or_insert_with(|| api.clone());
+            }
+        }
+        let (mut object, mut binding) = self.resolver.resolve(route, &known)?;
         let mut before = index.route(id).map(RouteEntry::bound);
-        let predecessors = match cause {
-            Cause::Stored => index.predecessors(&object.route),
-            Cause::Outdated => Vec::new(),
-        };
+        let predecessors = index.predecessors(&object.route);
         if before.is_none()
-            && let Some(&predecessor) = predecessors.first()
+            && let Some(&predecessor) = predecessors
+                .iter()
+                .find(|it| it.is_continued_by(&object.route))
         {
             let (resolved, names) = self.resolver.resolve(object.route, predecessor.binding)?;
             (object, binding.apis, before) = (resolved, names.apis, Some(predecessor));
@@ -242,18 +281,15 @@ impl<'a> Binder<'a> {
             rule.suspended |= rules.any(|it| it.suspended && it.matches == rule.matches);
         }
         binding.number(&object.route, before, numbers, cause);
-        for predecessor in predecessors {
-            binding.inherit(&object.route, predecessor, numbers.new);
-        }
-        if let Some(entry) = index.route(id).filter(|_| cause == Cause::Stored)
-            && let Some(dropped) = reservation::dropped(self.resolver, entry, &object.route)
-        {
-            self.set(&reservation::id_of_edit(id, numbers.new), Some(dropped));
-        }
         let mut suspended = BTreeSet::new();
         for (position, rule) in object.route.rules.iter_mut().enumerate() {
             suspended.extend(std::mem::take(&mut rule.suspended).then_some(position));
         }
+        let bound = BoundRoute {
+            object: &object,
+            binding: &binding,
+        };
+        binding.inherited = bound.inherit(&predecessors);
         self.set(id, Some((object, binding)));
         Ok(suspended)
     }

@@ -6,13 +6,15 @@ use serde::{Deserialize, Serialize};
 use tidegate_model::gateway::{Match, Parent, Route, RouteObject, Rule, host_key, host_keys};
 use tidegate_state::ApiId;
 
-use crate::routes_by_host::hosts;
+use crate::{
+    routes_by_host::hosts,
+    seniority::{HostedRule, Seniority},
+};
 
 /// The number of the matches of a suspended rule, which is later than all others.
 pub(crate) const LAST: u64 = u64::MAX;
 
-/// Since when a route has had its requests, and what its names have resolved to. It has nothing of other routes, so the limits
-/// of a route bound its size.
+/// Since when a route has had its requests, and what its names have resolved to.
 ///
 /// Sequence numbers rise within a tag. A match on a host has the higher of their two numbers, so an edit of an old route is new.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -26,7 +28,9 @@ pub(crate) struct Binding {
     pub apis: BTreeMap<String, Option<ApiId>>,
     /// The listeners of the parents without hosts.
     pub listeners: Vec<ListenerHost>,
-    /// When the reservation of a deleted route ends.
+    /// The protected requests that are older than their hosts or matches.
+    pub inherited: Vec<Seniority>,
+    /// When a reservation ends; `None` while its route waits for an API.
     pub reserved_until_ms: Option<u64>,
 }
 
@@ -101,30 +105,45 @@ impl Binding {
         }
     }
 
-    /// Gives the protected matches of `route` that are `new` their numbers in `other`, if that has all hosts of `route`.
-    pub(crate) fn inherit(&mut self, route: &Route, other: BoundRoute<'_>, new: u64) {
-        let (known, mut latest_host) = (BTreeMap::from_iter(other.hosts()), 0_u64);
-        for host in hosts(route) {
-            let Some(&number) = known.get(&host) else {
-                return;
-            };
-            latest_host = latest_host.max(number);
+    /// Returns since when a rule whose host or match has `number` has had the requests that `theirs` matches too.
+    pub(crate) fn since(&self, number: u64, ours: HostedRule<'_>, theirs: HostedRule<'_>) -> u64 {
+        if number == LAST || ours.1.api.is_none() {
+            return number;
         }
-        let served = other.served();
-        let rules = route.rules.iter().zip(&mut self.matches);
-        for (rule, numbers) in rules.filter(|it| it.0.api.is_some()) {
-            for (one, number) in rule.effective_matches().iter().zip(numbers) {
-                if *number == new
-                    && let Some(&old) = served.get(&(one.clone(), true))
-                {
-                    *number = old.max(latest_host);
-                }
-            }
-        }
+        let older = self
+            .inherited
+            .iter()
+            .filter_map(|it| it.number(ours, theirs));
+        older.fold(number, u64::min)
     }
 }
 
 impl<'a> BoundRoute<'a> {
+    /// Returns what its bound rules inherit from those of `predecessors`.
+    pub(crate) fn inherit(self, predecessors: &[BoundRoute<'_>]) -> Vec<Seniority> {
+        let mut sources = Vec::new();
+        for other in predecessors {
+            let current = other.seniority();
+            sources.extend(other.binding.inherited.iter().map(|it| it.within(&current)));
+            sources.push(current);
+        }
+        self.seniority().inherit(&sources)
+    }
+
+    fn seniority(self) -> Seniority {
+        let mut seniority = Seniority::default();
+        for ((gateway, host), number) in self.hosts() {
+            seniority.add_host(gateway, host_key(host), number);
+        }
+        let rules = self.object.route.rules.iter().enumerate();
+        for (index, rule) in rules.filter(|it| self.object.api_of(it.1).is_some()) {
+            for (one, number) in self.matches(index, rule) {
+                seniority.add_match(one, number);
+            }
+        }
+        seniority
+    }
+
     fn hosts(self) -> impl Iterator<Item = ((&'a str, Option<&'a str>), u64)> {
         let numbers = self.binding.hosts.iter().copied();
         hosts(&self.object.route).into_iter().zip(numbers)

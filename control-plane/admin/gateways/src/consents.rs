@@ -1,4 +1,4 @@
-//! The deployed APIs that have a route listener.
+//! The deployed APIs, with their route listeners.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use tidegate_state::{
 use crate::stored::object_bytes;
 
 #[derive(Clone, Default)]
-pub(crate) struct Consents(BTreeMap<String, ConsentingApi>);
+pub(crate) struct Consents(BTreeMap<String, Option<Box<ConsentingApi>>>);
 
 #[derive(Clone)]
 pub(crate) struct ConsentingApi {
@@ -26,10 +26,15 @@ pub(crate) struct ConsentingApi {
 }
 
 impl Consents {
+    pub(crate) fn is_deployed(&self, id: &ApiId) -> bool {
+        self.0.contains_key(id.as_str())
+    }
+
     /// Returns an API if it allows the routes of this namespace.
     pub(crate) fn find(&self, id: &ApiId, tag: &str, namespace: &str) -> Option<&ConsentingApi> {
         self.0
-            .get(id.as_str())
+            .get(id.as_str())?
+            .as_deref()
             .filter(|api| api.listener.allows(tag, namespace))
     }
 }
@@ -52,6 +57,7 @@ impl DerivedIndex for Consents {
         let Some(live) = query::live(state, environment, "api", id)?.map(|it| it.value) else {
             return Ok(());
         };
+        self.0.insert(id.to_owned(), None);
         // Most APIs need not be parsed.
         if memmem::find(&object_bytes(state, &live.object_hash)?, br#""namespaces""#).is_none() {
             return Ok(());
@@ -64,7 +70,7 @@ impl DerivedIndex for Consents {
                 object_hash: live.object_hash.clone(),
                 entitlement: Entitlement::new(environment, live),
             };
-            self.0.insert(id.to_owned(), api);
+            self.0.insert(id.to_owned(), Some(Box::new(api)));
         }
         Ok(())
     }

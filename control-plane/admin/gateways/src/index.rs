@@ -97,7 +97,7 @@ impl RoutingIndex {
         self.tags.get(tag_of(id))?.routes.get(id)
     }
 
-    /// Returns the routes and reservations of the same namespace whose protected matches `route` continues.
+    /// Returns the routes and reservations of the same namespace that may protect requests of `route`.
     pub(crate) fn predecessors(&self, route: &Route) -> Vec<BoundRoute<'_>> {
         let Some(tag) = self.tags.get(&route.tag) else {
             return Vec::new();
@@ -112,7 +112,10 @@ impl RoutingIndex {
             .into_iter()
             .filter_map(|id| tag.routes.get(id).map(RouteEntry::bound));
         found
-            .filter(|it| it.object.route.namespace == route.namespace && it.is_continued_by(route))
+            .filter(|it| {
+                it.object.route.namespace == route.namespace
+                    && !overlaps(route, &it.object.route).is_empty()
+            })
             .collect()
     }
 }

@@ -66,7 +66,9 @@ impl PlainHooks for RoutingKind {
         let name = text(document, "name").unwrap_or_default();
         if *self == Self::Route {
             let route = Route::read(document).map_err(AdminError::Invalid)?;
-            return check_tag(request, &route.tag, name);
+            check_tag(request, &route.tag, name)?;
+            view::ignore_marks(route, before, document);
+            return Ok(());
         }
         let mut gateway = Gateway::read(document).map_err(AdminError::Invalid)?;
         check_tag(request, &gateway.tag, name)?;

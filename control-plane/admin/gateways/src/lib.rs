@@ -31,6 +31,7 @@ mod reservation;
 mod rights;
 mod routes_by_host;
 mod routes_by_path;
+mod seniority;
 mod served_hosts;
 mod service;
 mod status;

@@ -2,15 +2,15 @@
 //!
 //! Rules without an API need no check here: edges hold them back for each request.
 
-use std::{
-    cell::LazyCell,
-    collections::{BTreeMap, BTreeSet},
-};
+use std::{cell::LazyCell, collections::BTreeMap};
 
 use tidegate_model::gateway::{Route, overlaps};
 use tidegate_state::ApiId;
 
-use crate::{binding::BoundRoute, consents::Consents};
+use crate::{
+    binding::{BoundRoute, Part},
+    consents::Consents,
+};
 
 /// A consent without which a rule cannot be bound.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,7 +38,8 @@ pub(crate) struct Requirements(BTreeMap<Requirement, String>);
 /// The rules that cannot be bound, by position.
 #[derive(Default)]
 pub(crate) struct Denials {
-    pub rules: BTreeSet<usize>,
+    /// Each with the namespace of a rule that it overlaps.
+    pub rules: BTreeMap<usize, String>,
     /// The other route and the reason, for those whose denied requests are new.
     pub new: BTreeMap<usize, (String, String)>,
 }
@@ -55,45 +56,10 @@ impl Requirements {
             if overlaps(&other.object.route, &own.object.route).is_empty() {
                 continue;
             }
-            for (other_number, theirs) in other.parts() {
-                for (number, ours) in parts.iter().filter(|it| it.0 >= other_number) {
-                    let is_new = *number >= first_new;
-                    let mut require = |grantor: Grantor, rule: usize, other_rule: usize| {
-                        let other_rule = &theirs.route.rules[other_rule];
-                        let other_api = other.object.api_of(other_rule);
-                        if let Some(name) = &ours.route.rules[rule].api
-                            && let Some(api) = own.object.apis.get(name)
-                            && (other_api.is_some() || other_rule.api.is_none())
-                        {
-                            let requirement = Requirement {
-                                rule: ours.positions[rule],
-                                is_new,
-                                grantor,
-                                api: api.clone(),
-                                other_api: other_api.cloned(),
-                                other_namespace: other.object.route.namespace.clone(),
-                            };
-                            found.entry(requirement).or_insert_with(|| id.to_owned());
-                        }
-                    };
-                    if *number == other_number {
-                        // Neither is earlier, so the one that would get the requests needs consent.
-                        let common = overlaps(&ours.route, &theirs.route);
-                        for it in common.iter().filter(|it| it.precedes) {
-                            require(Grantor::OtherApi, it.rule, it.protected_rule);
-                        }
-                        continue;
-                    }
-                    for it in overlaps(&theirs.route, &ours.route) {
-                        let is_plain = theirs.route.rules[it.rule].api.is_none();
-                        if !is_plain {
-                            require(Grantor::OtherApi, it.protected_rule, it.rule);
-                        }
-                        // Without this consent, edges would take the requests of a plain rule. An earlier API could allow
-                        // every namespace just to get the requests of later rules, with their keys.
-                        if it.precedes && (is_plain || is_new) {
-                            require(Grantor::OwnApi, it.protected_rule, it.rule);
-                        }
+            for theirs in other.parts() {
+                for ours in parts.iter() {
+                    for requirement in between((own, ours), (other, &theirs), first_new) {
+                        found.entry(requirement).or_insert_with(|| id.to_owned());
                     }
                 }
             }
@@ -110,12 +76,7 @@ impl Requirements {
     ) -> Denials {
         let (route, mut denials) = (&own.object.route, Denials::default());
         for (requirement, other) in &self.0 {
-            // A rule protects nothing once its API denies its own namespace.
-            if let Some(api) = &requirement.other_api
-                && consents
-                    .find(api, &route.tag, &requirement.other_namespace)
-                    .is_none()
-            {
+            if requirement.is_void(&route.tag, consents) {
                 continue;
             }
             let rule = requirement.rule;
@@ -125,7 +86,9 @@ impl Requirements {
                 (own.is_older(rule, edit?) && self.adds_grantor(requirement)).then(|| reason.to_owned())
             });
             if let Some(reason) = reason {
-                denials.rules.insert(rule);
+                denials
+                    .rules
+                    .insert(rule, requirement.other_namespace.clone());
                 if requirement.is_new {
                     denials.new.entry(rule).or_insert((other.clone(), reason));
                 }
@@ -138,7 +101,6 @@ impl Requirements {
     fn adds_grantor(&self, new: &Requirement) -> bool {
         new.is_new
             && new.grantor == Grantor::OtherApi
-            && new.other_api.as_ref() != Some(&new.api)
             && !self
                 .0
                 .keys()
@@ -146,7 +108,71 @@ impl Requirements {
     }
 }
 
+/// A route, and one of its parts with its number.
+type Side<'a> = (BoundRoute<'a>, &'a (u64, Part));
+
+/// Returns the consents that the first part needs because of the second.
+fn between(
+    (own, (number, ours)): Side<'_>,
+    (other, (other_number, theirs)): Side<'_>,
+    first_new: u64,
+) -> Vec<Requirement> {
+    let mut found = Vec::new();
+    if number < other_number && other.binding.inherited.is_empty() {
+        return found;
+    }
+    let reverse = LazyCell::new(|| overlaps(&ours.route, &theirs.route));
+    for overlap in overlaps(&theirs.route, &ours.route) {
+        let (rule, other_rule) = (
+            &ours.route.rules[overlap.protected_rule],
+            &theirs.route.rules[overlap.rule],
+        );
+        let (other_api, is_plain) = (other.object.api_of(other_rule), other_rule.api.is_none());
+        let api = rule.api.as_ref().and_then(|it| own.object.apis.get(it));
+        let Some(api) = api.filter(|it| is_plain || other_api.is_some_and(|id| id != *it)) else {
+            continue;
+        };
+        let (one, opposite) = ((&ours.route, rule), (&theirs.route, other_rule));
+        let since = own.binding.since(*number, one, opposite);
+        let other_since = other.binding.since(*other_number, opposite, one);
+        let (is_later, is_new) = (since > other_since, since >= first_new);
+        let requirement = |grantor: Grantor| Requirement {
+            rule: ours.positions[overlap.protected_rule],
+            is_new,
+            grantor,
+            api: api.clone(),
+            other_api: other_api.cloned(),
+            other_namespace: other.object.route.namespace.clone(),
+        };
+        // If neither is earlier, the one that would get the requests needs consent.
+        let wins_tie = since == other_since
+            && reverse.iter().any(|it| {
+                it.precedes
+                    && (it.protected_rule, it.rule) == (overlap.rule, overlap.protected_rule)
+            });
+        if wins_tie || (is_later && !is_plain) {
+            found.push(requirement(Grantor::OtherApi));
+        }
+        // Without this consent, edges would take the requests of a plain rule. An earlier API could allow every namespace
+        // just to get the requests of later rules, with their keys.
+        if is_later && overlap.precedes && (is_plain || is_new) {
+            found.push(requirement(Grantor::OwnApi));
+        }
+    }
+    found
+}
+
 impl Requirement {
+    /// A rule that its own API denies gets no requests, but they stay reserved while that API exists.
+    fn is_void(&self, tag: &str, consents: &Consents) -> bool {
+        self.other_api
+            .as_ref()
+            .is_some_and(|api| match self.grantor {
+                Grantor::OtherApi => !consents.is_deployed(api),
+                Grantor::OwnApi => consents.find(api, tag, &self.other_namespace).is_none(),
+            })
+    }
+
     /// Describes the other route, if the consent is missing.
     fn rejection(&self, route: &Route, consents: &Consents) -> Option<String> {
         let denies =

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_admin_core::{AdminError, lookup};
-use tidegate_model::gateway::{Route, RouteObject};
+use tidegate_model::gateway::{Route, RouteObject, overlaps};
 use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 
 use crate::{
     binding::{Binding, ListenerHost},
     consents::Consents,
     index::{Listeners, Reference, RouteEntry, RoutingIndex},
-    stored::tag_of,
+    stored::{edited_route, tag_of},
 };
 
 #[derive(Clone, Copy)]
@@ -84,7 +84,7 @@ impl<'a> Resolver<'a> {
     }
 
     /// Returns the host of a listener, if that exists.
-    fn host(self, gateway: &str, listener: &str) -> Option<&'a Option<String>> {
+    pub(crate) fn host(self, gateway: &str, listener: &str) -> Option<&'a Option<String>> {
         let tag = self.index.tags.get(tag_of(gateway));
         let stored = tag
             .and_then(|it| it.gateways.get(gateway))
@@ -105,6 +105,8 @@ impl<'a> Resolver<'a> {
             it.requirements(entry)
                 .denials(entry.bound(), self.consents, None)
                 .rules
+                .into_keys()
+                .collect::<BTreeSet<usize>>()
         })
         .unwrap_or_default()
     }
@@ -137,7 +139,7 @@ impl<'a> Resolver<'a> {
                     || self
                         .index
                         .route(id)
-                        .is_some_and(|it| !self.is_current(it, reference))
+                        .is_some_and(|it| !self.is_current(id, it, reference))
                 {
                     outdated.insert(id.as_str());
                 }
@@ -146,12 +148,37 @@ impl<'a> Resolver<'a> {
         Ok(outdated)
     }
 
-    fn is_current(self, entry: &RouteEntry, reference: &Reference) -> bool {
+    /// Whether the route that has left this reservation [`awaits`] it.
+    pub(crate) fn is_awaited(self, id: &str, reserved: &RouteObject) -> bool {
+        let origin = edited_route(id).and_then(|it| self.index.route(it));
+        origin.is_some_and(|it| awaits(&it.object, reserved))
+    }
+
+    fn is_current(self, id: &str, entry: &RouteEntry, reference: &Reference) -> bool {
         let route = &entry.object.route;
-        let consenting = reference.id.as_ref().filter(|it| self.allows(it, route));
+        let is_reserved = entry.object.reserved;
+        if is_reserved
+            && entry.binding.reserved_until_ms.is_none() != self.is_awaited(id, &entry.object)
+        {
+            return false;
+        }
+        let expected = reference.id.as_ref().filter(|it| match is_reserved {
+            true => self.consents.is_deployed(it),
+            false => self.allows(it, route),
+        });
         let suspended = route.rules.iter().enumerate().filter(|it| it.1.suspended);
         !entry.has_expired(self.now_ms)
-            && consenting == entry.object.apis.get(&reference.name)
+            && expected == entry.object.apis.get(&reference.name)
             && suspended.map(|it| it.0).eq(self.denied_rules(entry))
     }
+}
+
+/// Whether a route has a rule for reserved requests whose API is unknown or does not consent.
+pub(crate) fn awaits(object: &RouteObject, reserved: &RouteObject) -> bool {
+    !object.reserved
+        && object.route.namespace == reserved.route.namespace
+        && overlaps(&object.route, &reserved.route).iter().any(|it| {
+            let name = object.route.rules[it.rule].api.as_ref();
+            name.is_some_and(|name| !object.apis.contains_key(name))
+        })
 }

@@ -1,4 +1,4 @@
-//! Keeps the protected requests that a deletion or an edit drops for their namespace, which may be about to route them again.
+//! Keeps the protected requests that a route loses for its namespace, which may be about to route them again.
 
 use std::mem;
 
@@ -7,28 +7,27 @@ use tidegate_model::gateway::{Match, Parent, Route, RouteObject};
 use crate::{
     binding::Binding,
     index::{RouteEntry, RoutingIndex},
-    references::Resolver,
+    references::{Resolver, awaits},
+    stored::{EDIT_SEPARATOR, edited_route, tag_of},
 };
 
 const RESERVATION_MS: u64 = 60 * 60 * 1000;
 /// Not of the tag, so that no namespace can use up the reservations of another.
 const RESERVATIONS_PER_NAMESPACE: usize = 10_000;
-/// Separates the route from a sequence number in the ID of an edit's reservation. No name has it.
-const SEPARATOR: char = '~';
 
-pub(crate) fn id_of_edit(route: &str, sequence: u64) -> String {
-    format!("{route}{SEPARATOR}{sequence}")
+/// Returns the reservations that earlier versions of a route have left.
+pub(crate) fn of_edits<'a>(index: &'a RoutingIndex, id: &str) -> Vec<(&'a String, &'a RouteEntry)> {
+    let tag = index.tags.get(tag_of(id)).into_iter();
+    let rest = tag.flat_map(|it| it.routes.range(format!("{id}{EDIT_SEPARATOR}")..));
+    rest.take_while(|it| edited_route(it.0) == Some(id))
+        .collect()
 }
 
-/// Returns the route whose edit has left the reservation with this ID.
-pub(crate) fn edited_route(id: &str) -> Option<&str> {
-    id.split_once(SEPARATOR).map(|it| it.0)
-}
-
-/// Returns what remains of a deleted route: the rules that would still be bound, until the time is up.
+/// Returns what remains of a route: the bound rules whose API still exists. The time runs unless it `is_awaited`.
 pub(crate) fn remainder(
     resolver: Resolver<'_>,
     entry: &RouteEntry,
+    is_awaited: bool,
 ) -> Option<(RouteObject, Binding)> {
     if entry.has_expired(resolver.now_ms)
         || entry.object.apis.is_empty()
@@ -42,7 +41,9 @@ pub(crate) fn remainder(
     );
     let (route, denied) = (&entry.object.route, resolver.denied_rules(entry));
     object.reserved = true;
-    object.apis.retain(|_, api| resolver.allows(api, route));
+    object
+        .apis
+        .retain(|_, api| resolver.consents.is_deployed(api));
     object.route.rules.clear();
     binding.matches.clear();
     for (index, (rule, numbers)) in route.rules.iter().zip(&entry.binding.matches).enumerate() {
@@ -54,25 +55,41 @@ pub(crate) fn remainder(
     binding
         .apis
         .retain(|name, _| object.apis.contains_key(name));
-    binding
+    let end = binding
         .reserved_until_ms
-        .get_or_insert(resolver.now_ms.saturating_add(RESERVATION_MS));
+        .unwrap_or(resolver.now_ms.saturating_add(RESERVATION_MS));
+    binding.reserved_until_ms = (!is_awaited).then_some(end);
     (!object.route.rules.is_empty()).then_some((object, binding))
 }
 
-/// Returns what remains of a route that `new` replaces: the matches that it drops, or all if it leaves a host or a listener.
+/// Returns what remains of a route that `new` replaces: the matches that it drops or leaves unbound, or all if it leaves a host
+/// or a listener.
 pub(crate) fn dropped(
     resolver: Resolver<'_>,
     entry: &RouteEntry,
-    new: &Route,
+    new: &RouteObject,
 ) -> Option<(RouteObject, Binding)> {
-    let (mut object, mut binding) = remainder(resolver, entry)?;
-    if !object.route.parents.iter().all(|it| stays_on(it, new)) {
+    let (mut object, mut binding) = remainder(resolver, entry, awaits(new, &entry.object))?;
+    object
+        .route
+        .parents
+        .retain(|it| !gets_first_host(resolver, it));
+    if object.route.parents.is_empty() {
+        return None;
+    }
+    if !object
+        .route
+        .parents
+        .iter()
+        .all(|it| stays_on(resolver, it, &entry.object.route, &new.route))
+    {
         return Some((object, binding));
     }
     let is_kept = |one: &Match| {
-        new.rules
+        new.route
+            .rules
             .iter()
+            .filter(|it| it.api.is_none() || new.api_of(it).is_some())
             .any(|it| it.effective_matches().contains(one))
     };
     let rules = mem::take(&mut object.route.rules).into_iter();
@@ -92,9 +109,27 @@ pub(crate) fn dropped(
     (!object.route.rules.is_empty()).then_some((object, binding))
 }
 
-fn stays_on(old: &Parent, route: &Route) -> bool {
-    route.parents.iter().any(|new| {
-        (&new.gateway, &new.listener) == (&old.gateway, &old.listener)
+/// Whether a parent has had every host only because it was stored before its listener.
+fn gets_first_host(resolver: Resolver<'_>, parent: &Parent) -> bool {
+    let tag = resolver.index.tags.get(tag_of(&parent.gateway));
+    let before = tag.and_then(|it| it.gateways.get(&parent.gateway));
+    let after = resolver.gateways.get(&parent.gateway);
+    parent.hosts.is_empty()
+        && before.is_none_or(|it| !it.listeners.contains_key(&parent.listener))
+        && after
+            .and_then(|it| it.get(&parent.listener))
+            .is_some_and(Option::is_some)
+}
+
+/// A listener that is new to the route can replace one that no longer exists, as in a rename.
+fn stays_on(resolver: Resolver<'_>, old: &Parent, before: &Route, after: &Route) -> bool {
+    let is_same = |a: &Parent, b: &Parent| a.gateway == b.gateway && a.listener == b.listener;
+    let is_missing = resolver.host(&old.gateway, &old.listener).is_none();
+    after.parents.iter().any(|new| {
+        let replaces = is_missing
+            && new.gateway == old.gateway
+            && !before.parents.iter().any(|it| is_same(it, new));
+        (is_same(old, new) || replaces)
             && (new.hosts.is_empty()
                 || (!old.hosts.is_empty() && old.hosts.iter().all(|it| new.hosts.contains(it))))
     })

@@ -55,3 +55,15 @@ pub(crate) fn publish_op(
         tag: tag_of(id).to_owned(),
     }
 }
+
+/// Separates the route from a sequence number in the ID of an edit's reservation. No name has it.
+pub(crate) const EDIT_SEPARATOR: char = '~';
+
+pub(crate) fn id_of_edit(route: &str, sequence: u64) -> String {
+    format!("{route}{EDIT_SEPARATOR}{sequence}")
+}
+
+/// Returns the route whose edit has left the reservation with this ID.
+pub(crate) fn edited_route(id: &str) -> Option<&str> {
+    id.split_once(EDIT_SEPARATOR).map(|it| it.0)
+}

@@ -1,5 +1,6 @@
 //! Shows a route so that applying it elsewhere gives the same result.
 
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tidegate_control_access::decode;
 use tidegate_control_admin_core::{
@@ -46,6 +47,27 @@ pub(crate) fn current_route(
         set_fields(&mut document, &route);
         document.to_string()
     }))
+}
+
+/// Keeps the stored rules if `route` differs only in `suspended`, so that an export is no change to its own environment.
+pub(crate) fn ignore_marks(mut route: Route, before: Option<&Value>, document: &mut Value) {
+    #[derive(Serialize, Deserialize)]
+    struct Rules {
+        rules: Value,
+    }
+
+    if let Some(before) = before
+        && let Ok(stored) = Route::read(before)
+    {
+        for (rule, old) in route.rules.iter_mut().zip(&stored.rules) {
+            rule.suspended = old.suspended;
+        }
+        if route == stored
+            && let Ok(rules) = Rules::deserialize(before)
+        {
+            set_fields(document, &rules);
+        }
+    }
 }
 
 /// Returns the name of an API, or its ID if the name would mean another API in this route.

@@ -87,20 +87,24 @@ fn compare_rules(one: &Rule, other: &Rule) -> Option<Ordering> {
     let others = other.effective_matches();
     let mut best = None;
     for one in one.effective_matches().iter() {
-        for other in others.iter().filter(|other| may_intersect(one, other)) {
+        for other in others.iter().filter(|other| one.may_intersect(other)) {
             best = best.max(Some(one.precedence().cmp(&other.precedence())));
         }
     }
     best
 }
 
-fn may_intersect(one: &Match, other: &Match) -> bool {
-    let (paths, other_paths) = (Paths::of(&one.path), Paths::of(&other.path));
-    let methods = one.method.as_ref().zip(other.method.as_ref());
-    (paths.contains(&other_paths.start) || other_paths.contains(&paths.start))
-        && methods.is_none_or(|(one, other)| one.eq_ignore_ascii_case(other))
-        && !contradict(&one.headers, &other.headers, str::eq_ignore_ascii_case)
-        && !contradict(&one.query, &other.query, |one, other| one == other)
+impl Match {
+    /// Returns whether a request may satisfy both. It errs towards `true`.
+    #[must_use]
+    pub fn may_intersect(&self, other: &Self) -> bool {
+        let (paths, other_paths) = (Paths::of(&self.path), Paths::of(&other.path));
+        let methods = self.method.as_ref().zip(other.method.as_ref());
+        (paths.contains(&other_paths.start) || other_paths.contains(&paths.start))
+            && methods.is_none_or(|(one, other)| one.eq_ignore_ascii_case(other))
+            && !contradict(&self.headers, &other.headers, str::eq_ignore_ascii_case)
+            && !contradict(&self.query, &other.query, |one, other| one == other)
+    }
 }
 
 /// Returns whether both require different values for one name. In the Gateway API only the first condition on a name counts.

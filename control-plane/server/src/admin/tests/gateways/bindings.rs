@@ -194,3 +194,21 @@ fn a_plain_route_without_hosts_keeps_the_host_of_its_listener() {
         settle(&mut cluster);
     }
 }
+
+#[test]
+fn an_edit_keeps_its_place_unless_it_overtakes_a_protected_rule() {
+    let mut cluster = sharing(&[own("a", "/"), own("b", "/pay/x")]);
+    allow(&mut cluster, "b", "b");
+    for prefix in ["/pay/x/y", "a.test/"] {
+        assert_rejected(
+            cluster.draft("eu", &[own("a", prefix)]),
+            "PROTECTED_REQUESTS",
+        );
+    }
+    cluster.draft("eu", &[own("a", "/pay")]).unwrap();
+    let expiry = update_references(&cluster.state, u64::MAX).unwrap();
+    cluster.commit(ADMIN, expiry).unwrap();
+    allow(&mut cluster, "a", "a");
+    settle(&mut cluster);
+    assert_eq!(bound(&cluster), [true, false]);
+}

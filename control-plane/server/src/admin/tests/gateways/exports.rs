@@ -57,6 +57,13 @@ fn an_export_binds_the_same_rules_in_any_order() {
     source.deploy(ADMIN, &apis[2..]).unwrap();
     let mut export =
         teams.map(|it| with(route(it, "/", None), "spec.rules", shown_rules(&source, it)));
+    let stored = |cluster: &Cluster| {
+        let found = lookup::documents(Kind::Route).get(&cluster.state, ENV, "eu.late");
+        found.unwrap().unwrap().value.document
+    };
+    let before = stored(&source);
+    source.draft("eu", &export[3..]).unwrap();
+    assert_eq!(stored(&source), before);
     for _ in teams {
         export.rotate_left(1);
         let mut copy = with_gateway();

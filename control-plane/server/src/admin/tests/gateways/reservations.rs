@@ -1,10 +1,10 @@
 //! A deleted or edited route keeps its protected requests for a time.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tidegate_control_admin_gateways::update_references;
 use tidegate_proto::admin::v1::ApplyRequest;
 
-use super::fixture::{consenting, edge, is_bound, object, route, status, with_gateway};
+use super::fixture::{consenting, edge, gateway, is_bound, object, route, status, with_gateway};
 use crate::admin::tests::{
     cluster::{ADMIN, Cluster, with},
     rules::assert_rejected,
@@ -68,17 +68,95 @@ fn the_owner_creates_its_route_again_under_any_name() {
 }
 
 #[test]
-fn a_reservation_ends_with_its_time_or_its_consent() {
-    let (mut expired, mut withdrawn) = (after_deletion(), after_deletion());
-    expire(&mut expired);
-    withdrawn
-        .deploy(ADMIN, &[named("a", "Pay", "other")])
+fn a_reservation_ends_with_its_time() {
+    let mut cluster = after_deletion();
+    expire(&mut cluster);
+    assert!(object(&cluster, "route", "eu.a").is_null());
+    cluster
+        .draft("eu", &[route("b", "/pay", Some("b"))])
         .unwrap();
-    for mut cluster in [expired, withdrawn] {
-        assert!(object(&cluster, "route", "eu.a").is_null());
+}
+
+/// Stores [`pay`], and then a plain route that it holds back.
+fn with_later_plain_rule() -> Cluster {
+    let mut cluster = after_deletion();
+    for document in [pay(), route("c", "b.test/pay/x", None)] {
+        cluster.draft("eu", &[document]).unwrap();
+    }
+    cluster
+}
+
+fn assert_nothing_expires(cluster: &Cluster) {
+    let write = update_references(&cluster.state, u64::MAX).unwrap();
+    assert!(write.ops.is_empty());
+}
+
+#[test]
+fn a_rule_that_loses_its_api_keeps_its_requests_and_its_place() {
+    for (mistake, correction) in [
+        (route("a", "/pay", Some("Pya")), pay()),
+        (named("a", "Pay", "other"), named("a", "Pay", "a")),
+    ] {
+        let (mut cluster, rival) = (with_later_plain_rule(), [route("b", "/pay/y", Some("b"))]);
+        cluster.deploy(ADMIN, &[mistake]).unwrap();
+        assert!(!is_bound(&cluster, "a", 0));
+        assert_nothing_expires(&cluster);
+        assert_rejected(cluster.draft("eu", &rival), "still reserved");
+        cluster.deploy(ADMIN, &[correction]).unwrap();
+        assert!(is_bound(&cluster, "a", 0));
+        assert_nothing_expires(&cluster);
+        cluster.draft("eu", &[route("a", "/pay", None)]).unwrap();
+        cluster.draft("eu", &rival).unwrap();
+    }
+}
+
+#[test]
+fn an_api_hands_reserved_requests_over() {
+    for api in ["Pay", "b"] {
+        let mut cluster = after_deletion();
+        for document in [
+            pay(),
+            consenting("b", &["b"]),
+            named("a", "Pay", "b"),
+            route("b", "/pay", Some(api)),
+        ] {
+            cluster.deploy(ADMIN, &[document]).unwrap();
+        }
+        assert!(is_bound(&cluster, "b", 0));
+    }
+}
+
+#[test]
+fn a_rule_that_was_held_back_prevents_no_edit() {
+    let own = |prefix: &str| route("a", prefix, Some("Pay"));
+    let mut only_get = pay();
+    only_get["spec"]["rules"][0]["matches"] =
+        json!([{"path": {"prefix": "/pay"}, "method": "GET"}]);
+    for edited in [
+        only_get,
+        own("/pay/"),
+        own("/pay/1"),
+        own("a.test/pay"),
+        own("b.test/"),
+    ] {
+        let mut cluster = with_later_plain_rule();
+        for document in [edited.clone(), pay(), edited] {
+            cluster.draft("eu", &[document]).unwrap();
+        }
+        expire(&mut cluster);
+        assert!(is_bound(&cluster, "a", 0));
+    }
+}
+
+#[test]
+fn released_requests_keep_no_place() {
+    for prefix in ["/pay/1", "a.test/pay"] {
+        let mut cluster = with_later_plain_rule();
         cluster
-            .draft("eu", &[route("b", "/pay", Some("b"))])
+            .draft("eu", &[route("a", prefix, Some("Pay"))])
             .unwrap();
+        expire(&mut cluster);
+        assert_rejected(cluster.draft("eu", &[pay()]), "which is earlier");
     }
 }
 
@@ -128,4 +206,17 @@ fn a_rule_keeps_its_place_when_it_moves_to_another_route() {
         cluster.draft("eu", &[document]).unwrap();
     }
     assert!(is_bound(&cluster, "second", 0));
+}
+
+#[test]
+fn a_rule_stays_protected_through_the_rename_of_its_listener() {
+    let (mut cluster, mut renamed, mut moved) =
+        (with_later_plain_rule(), gateway("eu", "main", 80), pay());
+    renamed["spec"]["ports"][0]["listeners"][0]["name"] = "other".into();
+    moved["spec"]["parents"][0]["listener"] = "other".into();
+    for document in [renamed, moved] {
+        cluster.draft("eu", &[document]).unwrap();
+        assert!(is_bound(&cluster, "a", 0));
+        assert_nothing_expires(&cluster);
+    }
 }
