@@ -149,6 +149,7 @@ fn value(operation: &str, field: &str, fixture: &Fixture) -> Option<Value> {
         }
         ("Token", "id") => json!(fixture.token),
         ("Asset", "kind") => json!("ASSET_KIND_DICTIONARY"),
+        ("Gateway", "kind") => json!("route"),
         ("Resource", "kind") => json!("user-group"),
         ("Alert", "alert") if method == "MuteAlert" => json!(fixture.name),
         (_, "asset" | "certificate" | "notifier" | "resource" | "user") => json!(fixture.name),
