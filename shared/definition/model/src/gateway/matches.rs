@@ -18,7 +18,7 @@ use crate::{
 };
 
 const VALUE_MATCHES_MAX: usize = 16;
-const COMPILED_REGEX_BYTES_MAX: usize = 256 * 1024;
+const COMPILED_REGEX_BYTES_MAX: usize = 512 * 1024;
 
 manifest_structs! {
     /// Conditions that a request must all satisfy.
@@ -133,19 +133,37 @@ impl Match {
     }
 }
 
-/// Compiles a pattern that must match a whole value.
+/// Compiles a pattern that must match a whole value. As in RE2, `\d`, `\s` and `\w` match only ASCII.
 ///
 /// # Errors
-/// Fails if it is invalid, or takes more than 256 KiB.
+/// Fails if it is invalid, or takes more than 512 KiB.
 pub fn compile_regex(pattern: &str) -> Result<Regex, regex::Error> {
-    let build = |pattern: &str| {
-        RegexBuilder::new(pattern)
-            .size_limit(COMPILED_REGEX_BYTES_MAX)
-            .build()
-    };
-    // A pattern such as `a)|(b` would escape the anchors.
-    build(pattern)?;
-    build(&format!("^(?:{pattern})$"))
+    // Checks only the syntax. A pattern such as `a)|(b` would escape the anchors.
+    if let Err(error @ regex::Error::Syntax(_)) = RegexBuilder::new(pattern).size_limit(0).build() {
+        return Err(error);
+    }
+    RegexBuilder::new(&format!("^(?:{})$", with_ascii_classes(pattern)))
+        .size_limit(COMPILED_REGEX_BYTES_MAX)
+        .build()
+}
+
+/// One Unicode `\w` compiles to about 50 KiB. Classes nest, so the replacements are also valid within brackets.
+fn with_ascii_classes(pattern: &str) -> String {
+    let (mut result, mut rest) = (String::new(), pattern.chars());
+    while let Some(next) = rest.next() {
+        let escaped = if next == '\\' { rest.next() } else { None };
+        match escaped {
+            Some('d') => result.push_str("[[:digit:]]"),
+            Some('D') => result.push_str("[[:^digit:]]"),
+            Some('s') => result.push_str("[[:space:]]"),
+            Some('S') => result.push_str("[[:^space:]]"),
+            Some('w') => result.push_str("[[:word:]]"),
+            Some('W') => result.push_str("[[:^word:]]"),
+            Some(other) => result.extend([next, other]),
+            None => result.push(next),
+        }
+    }
+    result
 }
 
 impl Validate for Match {
@@ -193,6 +211,11 @@ fn check_regex(at: &Location<'_>, pattern: &str) {
     if at.at_most(pattern.chars().count(), TEXT_MAX, "characters")
         && let Err(error) = compile_regex(pattern)
     {
+        if matches!(error, regex::Error::CompiledTooBig(_)) {
+            let expected = "a regular expression with lower counts, or with `+` in their place";
+            at.fail("too large when compiled", expected);
+            return;
+        }
         // The earlier lines repeat the pattern.
         let message = error.to_string();
         let cause = message.lines().next_back().unwrap_or_default();

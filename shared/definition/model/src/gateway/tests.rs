@@ -29,6 +29,7 @@ rank: {createdMs: 1700000000000, name: shop/orders}
 rules:
   - name: orders
     api: Orders
+    suspended: true
     matches:
       - {path: {prefix: /a}, method: GET, headers: [{name: a, value: b+, regex: true}], query: [{name: q}]}
     filters:
@@ -353,4 +354,23 @@ fn the_state_follows_from_the_problems() {
     let later = json!({"state": "degraded", "new": 1, "problems": [{"reason": "Later"}]});
     let status: RoutingStatus = serde_json::from_value(later).unwrap();
     assert_eq!(status.problems[0].reason, Reason::Unknown);
+}
+
+#[test]
+fn everyday_patterns_compile_with_ascii_classes() {
+    for (pattern, accepted, rejected) in [
+        (r"/\w{6}", "/ab_12C", "/abcdeé"),
+        (r"(?i)/[\w-]{1,255}", "/a-B", "/a.b"),
+        (r"/\d{1,64}", "/42", "/٤"),
+        (r"/[^/]{1,255}", "/é", "/a/b"),
+        (r"[^\W\d]\s\S\D", "a é.", "1 é."),
+        (r"\\w\.", r"\w.", r"\a."),
+    ] {
+        let regex = compile_regex(pattern).unwrap();
+        assert!(
+            regex.is_match(accepted) && !regex.is_match(rejected),
+            "{pattern}"
+        );
+    }
+    assert!(compile_regex(r"[+-\w]").is_err());
 }
