@@ -132,7 +132,10 @@ impl Settings {
             cors: cors.map_err(|(field, error)| rejection(&format!("cors.{field}"), &error))?,
             timeout: match self.timeouts.request_ms {
                 Some(millis) => Some(RequestTimeout::Fixed(limit(millis))),
-                None => (attempt_ms > 0).then(|| RequestTimeout::Extended(limit(attempts_ms))),
+                None => self
+                    .timeouts
+                    .backend_request_ms
+                    .map(|_| RequestTimeout::Extended(limit(attempts_ms))),
             },
             read_timeout: limit(attempt_ms),
             response_limits: ResponseLimits::of(&self.timeouts),
@@ -171,5 +174,24 @@ impl<K: Eq + Hash, V: ?Sized> WeakTable<K, V> {
             self.swept_len = self.entries.len();
         }
         self.entries.insert(key, Arc::downgrade(value));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unlimited_backend_call_lifts_the_limit_of_the_edge() {
+        let settings = Settings {
+            cors: None,
+            timeouts: Timeouts {
+                request_ms: None,
+                backend_request_ms: Some(0),
+            },
+            retries: 0,
+        };
+        let backend = settings.compile(Endpoints::default()).unwrap();
+        assert!(matches!(backend.timeout, Some(RequestTimeout::Extended(it)) if it == limit(0)));
     }
 }
