@@ -60,6 +60,7 @@ mod rollouts;
 mod routes;
 mod routing_delete;
 mod routing_status;
+mod routing_traffic;
 mod routing_wait;
 mod schema;
 mod score;

@@ -13,6 +13,7 @@ use tonic::Status;
 use super::{
     apis::MESSAGE_BYTES_MAX,
     routes::{GATEWAY_KIND, ROUTE_KIND},
+    routing_traffic,
 };
 use crate::{
     args::{Format, Global},
@@ -69,17 +70,22 @@ pub(super) async fn print_named(global: &Global, name: &str) -> Result<bool, Fai
     };
     let mut rows = Vec::new();
     for kind in [&GATEWAY_KIND, &ROUTE_KIND] {
-        match kind.client.get(global, name.to_owned()).await {
-            Ok(_) => {}
+        let resource = match kind.client.get(global, name.to_owned()).await {
+            Ok(resource) => resource,
             Err(failure) if failure.is_transient() => return Err(failure),
             Err(_) => continue,
-        }
+        };
+        let failing = match kind.name == ROUTE_KIND.name {
+            true => routing_traffic::problem(global, name, &resource).await,
+            false => None,
+        };
         let status = of_tag(global, tag).await?;
         let problems = Vec::from_iter(
             status
                 .problems
                 .iter()
-                .filter(|it| concerns(it, kind.name, name)),
+                .filter(|it| concerns(it, kind.name, name))
+                .chain(&failing),
         );
         let name = format!("{}/{name}", kind.name);
         if problems.is_empty() || matches!(global.output, Format::Json | Format::Yaml) {

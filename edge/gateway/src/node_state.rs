@@ -67,6 +67,8 @@ pub(crate) struct NodeState {
     pub(crate) file_certificates: ArcSwap<Vec<Expiry>>,
     /// The server certificates of the active view that secret providers have.
     pub(crate) secret_certificates: ArcSwap<Vec<Expiry>>,
+    /// The server certificates of the active Gateways.
+    pub(crate) gateway_certificates: ArcSwap<Vec<Expiry>>,
     /// Whether the secrets of the first view have been read, or have failed.
     has_read_secrets: AtomicBool,
     was_accepted: AtomicBool,

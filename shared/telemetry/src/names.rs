@@ -322,7 +322,7 @@ pub const CONTROL_OTLP_EXPORTED: &str = "tidegate_control_otlp_exported";
 /// `rejected` in a partial success.
 /// Series: counter by `signal`, `reason`.
 pub const CONTROL_OTLP_DROPPED: &str = "tidegate_control_otlp_dropped";
-/// When each certificate of an edge's listeners expires, in Unix seconds, by its file.
+/// When each certificate of an edge's listeners expires, in Unix seconds, by its file or gateway.
 /// Series: gauge by `certificate`.
 pub const EDGE_LISTENER_CERTIFICATE_EXPIRY: &str =
     "tidegate_edge_listener_certificate_expiry_seconds";

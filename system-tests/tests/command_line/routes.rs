@@ -70,7 +70,15 @@ fn apply_waits_for_routes_and_status_finds_them_by_name() -> anyhow::Result<()> 
     assert_eq!(status[0]["name"], "route/eu.shop");
     assert_eq!(status[0]["health"], "healthy");
     assert!(system.fails(&words("status eu.none"))?.contains("eu.none"));
-    Ok(())
+
+    system.write("route.yaml", &ROUTE.replace("api: orders", "name: open"))?;
+    system.ok(&["apply", "-f", &route, "--allow-breaking"])?;
+    eventually("status shows the failing backend", TEST_TIMEOUT, || {
+        http::get(address, "/orders")?;
+        Ok(system
+            .ok(&words("status eu.shop"))?
+            .contains("requests fail"))
+    })
 }
 
 #[test]

@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_access::Principal;
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::gateway::{Gateway, Match, PathMatch, PortProtocol, Route, RouteObject};
+use tidegate_model::gateway::{Match, PathMatch, Route, RouteObject};
 use tidegate_proto::admin::v1::ApiRoute;
 use tidegate_state::{ApiId, EnvironmentId, StateReader, derived::DerivedIndex as _};
 
 use crate::{
-    index::RoutingIndex,
+    index::{RoutingIndex, TagIndex},
     rights,
     served_hosts::served_hosts,
-    stored::{object, tag_of},
+    stored::tag_of,
 };
 
 const ROUTES_MAX: usize = 100;
@@ -63,7 +63,7 @@ impl ApiRoutes {
         let index = RoutingIndex::of(state, environment)?;
         let references = index.references.by_key().iter();
         let references = references.filter(|(reference, _)| reference.id.as_ref() == Some(api));
-        let (mut found, mut gateways) = (Self::default(), BTreeMap::<String, Gateway>::new());
+        let mut found = Self::default();
         for id in BTreeSet::from_iter(references.flat_map(|(_, ids)| ids)) {
             let Some((tag, entry)) = index.tags.get(tag_of(id)).zip(index.route(id)) else {
                 continue;
@@ -77,18 +77,9 @@ impl ApiRoutes {
                 continue;
             }
             let route = &entry.object.route;
-            for name in route.parents.iter().map(|it| &it.gateway) {
-                if let Some(new) = tag
-                    .gateways
-                    .get(name)
-                    .filter(|_| !gateways.contains_key(name))
-                {
-                    gateways.insert(name.clone(), object(state, &new.version.object_hash)?);
-                }
-            }
             found
                 .by_id
-                .insert(id.clone(), addresses(route, &matches, &gateways));
+                .insert(id.clone(), addresses(route, &matches, tag));
         }
         Ok(found)
     }
@@ -134,39 +125,32 @@ fn bound_matches(object: &RouteObject, api: &ApiId) -> Vec<Match> {
         .collect()
 }
 
-fn addresses(
-    route: &Route,
-    matches: &[Match],
-    gateways: &BTreeMap<String, Gateway>,
-) -> Vec<RouteAddress> {
+fn addresses(route: &Route, matches: &[Match], tag: &TagIndex) -> Vec<RouteAddress> {
     let paths = Vec::from_iter(
         matches
             .iter()
             .filter_map(|it| Some((path_of(it)?, &it.method))),
     );
     let attached = route.parents.iter().filter_map(|parent| {
-        gateways
-            .get(&parent.gateway)?
-            .ports
-            .iter()
-            .find_map(|port| {
-                let listener = port
-                    .listeners
-                    .iter()
-                    .find(|it| it.name == parent.listener)?;
-                Some((parent, port, listener))
-            })
+        let gateway = &tag.gateways.get(&parent.gateway)?.summary;
+        Some((parent, gateway, gateway.listeners.get(&parent.listener)?))
     });
     let mut found = Vec::new();
-    for (parent, port, listener) in attached {
+    for (parent, gateway, listener) in attached {
         for host in served_hosts(parent, listener.host.as_deref()) {
+            if gateway
+                .shadowing(&listener.name, host, Some(&route.namespace))
+                .is_some()
+            {
+                continue;
+            }
             for &(path, method) in &paths {
                 found.push(RouteAddress {
                     tag: route.tag.clone(),
-                    is_https: port.protocol == PortProtocol::Https,
+                    is_https: listener.is_https,
                     host: (host != "*").then(|| host.to_owned()),
                     method: method.clone(),
-                    port: port.port,
+                    port: listener.port,
                     path: path.to_owned(),
                 });
                 if found.len() == ADDRESSES_PER_ROUTE {

@@ -26,6 +26,10 @@ pub(crate) struct ConsentingApi {
 }
 
 impl Consents {
+    pub(crate) fn has_route_listener(&self, id: &ApiId) -> bool {
+        self.0.get(id.as_str()).is_some_and(Option::is_some)
+    }
+
     pub(crate) fn is_deployed(&self, id: &ApiId) -> bool {
         self.0.contains_key(id.as_str())
     }

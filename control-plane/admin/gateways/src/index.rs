@@ -17,6 +17,7 @@ use tidegate_state::{
 
 use crate::{
     binding::{Binding, BoundRoute, LAST, ListenerHost},
+    gateway_summary::GatewaySummary,
     protection::Requirements,
     routes_by_host::RoutesByHost,
     routes_by_path::RoutesByPath,
@@ -63,6 +64,7 @@ pub(crate) struct Version {
 pub(crate) struct GatewayEntry {
     pub version: Version,
     pub listeners: Listeners,
+    pub summary: Arc<GatewaySummary>,
 }
 
 /// The host of each listener, by name.
@@ -162,9 +164,17 @@ impl DerivedIndex for RoutingIndex {
         let tag = self.tags.entry(tag_of(id).to_owned()).or_default();
         tag.gateways.remove(id);
         if let Some(version) = Version::read(state, environment, GATEWAYS, id)? {
-            let listeners = listeners(object(state, &version.object_hash)?);
-            tag.gateways
-                .insert(id.to_owned(), GatewayEntry { version, listeners });
+            let gateway: Gateway = object(state, &version.object_hash)?;
+            let summary = Arc::new(GatewaySummary::of(&gateway));
+            let listeners = listeners(gateway);
+            tag.gateways.insert(
+                id.to_owned(),
+                GatewayEntry {
+                    version,
+                    listeners,
+                    summary,
+                },
+            );
         }
         let version = Version::read(state, environment, ROUTES, id)?;
         let route = version

@@ -100,7 +100,7 @@ impl PlainHooks for RoutingKind {
     ) -> Result<Vec<Notice>, AdminError> {
         Ok(match self {
             Self::Gateway => Vec::new(),
-            Self::Route => notices::literal_asterisks(&Route::read(document).unwrap_or_default()),
+            Self::Route => notices::literal_wildcards(&Route::read(document).unwrap_or_default()),
         })
     }
 

@@ -17,6 +17,7 @@ mod api_routes;
 mod binder;
 mod binding;
 mod consents;
+mod gateway_summary;
 mod impact;
 mod index;
 mod keyless_ids;
@@ -45,5 +46,5 @@ pub use self::{
     leader::{follow_apis, update_references},
     publish::PublishRoutes,
     service::GatewayService,
-    status::routing_status,
+    status::{failing_apis, routing_status},
 };

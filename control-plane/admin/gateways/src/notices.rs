@@ -9,18 +9,18 @@ use tidegate_state::{Op, derived::DerivedIndex as _, query};
 
 use crate::index::{Reference, RoutingIndex};
 
-/// Returns a notice for each prefix or exact path that contains `*`.
-pub(crate) fn literal_asterisks(route: &Route) -> Vec<Notice> {
+/// Returns a notice for each prefix or exact path that looks like a pattern.
+pub(crate) fn literal_wildcards(route: &Route) -> Vec<Notice> {
     let mut notices = Vec::new();
     for (index, rule) in route.rules.iter().enumerate() {
         for (position, one) in rule.matches.iter().enumerate() {
             if let PathMatch::Exact(path) | PathMatch::Prefix(path) = &one.path
-                && path.contains('*')
+                && let Some(text) = wildcard(path)
             {
                 let field = format!("rules[{index}].matches[{position}].path");
                 let message =
-                    format!("the `*` in {path:?} is not a wildcard, and matches only itself");
-                let remedy = "Use a `prefix` that ends before the `*`, or a `regex`.";
+                    format!("the `{text}` in {path:?} is not a wildcard, and matches only itself");
+                let remedy = "Use a `prefix` that ends before it, or a `regex`.";
                 notices.push(
                     Notice::new(NoticeCode::InvalidPattern, field, message).with_remedy(remedy),
                 );
@@ -28,6 +28,14 @@ pub(crate) fn literal_asterisks(route: &Route) -> Vec<Notice> {
         }
     }
     notices
+}
+
+/// Returns a `*`, or a segment with a parameter such as `{id}` or `:id`.
+fn wildcard(path: &str) -> Option<&str> {
+    let parameter = path
+        .split('/')
+        .find(|it| it.contains('{') || it.starts_with(':'));
+    path.contains('*').then_some("*").or(parameter)
 }
 
 /// Adds a notice to each API that the write renames while routes have its old name.
@@ -58,4 +66,15 @@ pub(crate) fn report_renames(write: &mut PendingWrite<'_>) -> Result<(), AdminEr
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parameters_look_like_wildcards() {
+        let found = ["/m/a*", "/m/{id}/x", "/m/:id", "/m/a:cancel"].map(wildcard);
+        assert_eq!(found, [Some("*"), Some("{id}"), Some(":id"), None]);
+    }
 }

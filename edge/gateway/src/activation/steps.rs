@@ -435,7 +435,7 @@ impl Activation {
         drop(apis);
         let next_scope = prepared.compiled.activate(&self.planes);
         // After the data planes, so that the first request to a new port finds its routes.
-        work.routing.activate(&self.planes.ports);
+        work.routing.activate(&self.planes.ports, state);
         work.objects.mark_active(next_scope);
         state.rollouts.follow(prepared.rollouts);
         state.discovery.track(|| self.planes.watched());

@@ -15,12 +15,13 @@ use tidegate_model::{
 use tidegate_sync::edge::ObjectRejection;
 
 use super::rejection::{GATEWAY_INVALID, of_gateway};
-use crate::certificates::Loader;
+use crate::{certificate_expiry::Expiry, certificates::Loader};
 
 /// What the listeners need of a Gateway.
 #[derive(Default)]
 pub(super) struct GatewayPorts {
     pub(super) ports: Vec<LoadedPort>,
+    pub(super) expiries: Vec<Expiry>,
     /// By their chain in PEM.
     keys: HashMap<String, Arc<KeyPair>>,
 }
@@ -56,6 +57,7 @@ impl<'a> GatewayLoader<'a> {
     /// Returns `None` if nothing of `object` can be served. An older version might validate fewer clients.
     pub(super) fn load(&mut self, object: &[u8]) -> Option<LoadedGateway> {
         let spec = self.decode(object)?;
+        self.loaded.expiries = expiries(self.id, &spec);
         for (index, port) in spec.ports.iter().enumerate() {
             let tls = (port.protocol == PortProtocol::Https).then(|| self.tls(index, port));
             if matches!(tls, Some(None)) {
@@ -138,5 +140,38 @@ impl<'a> GatewayLoader<'a> {
     fn reject(&mut self, path: String, message: String) {
         self.rejections
             .push(of_gateway(self.id, GATEWAY_INVALID, path, message));
+    }
+}
+
+/// Returns when the first certificate of each listener expires.
+fn expiries(id: &str, spec: &Gateway) -> Vec<Expiry> {
+    let mut found = Vec::new();
+    for port in &spec.ports {
+        for listener in &port.listeners {
+            let chains = listener.certificates.iter();
+            let all = chains.flat_map(|it| parse_bundle(&it.certificate).unwrap_or_default());
+            let host = listener.host.as_deref().unwrap_or("*");
+            let source = format!("gateway/{id}/{host}:{}", port.port);
+            found.extend(Expiry::of(source, &Vec::from_iter(all)));
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn each_listener_with_a_certificate_has_an_expiry() {
+        let made = rcgen::generate_simple_self_signed(["a.test".to_owned()]).unwrap();
+        let chain = tidegate_certificate::pem("CERTIFICATE", made.cert.der());
+        let listeners = json!([{"host": "a.test", "certificates": [{"certificate": chain}]}, {}]);
+        let spec = json!({"ports": [{"port": 443, "listeners": listeners}]});
+        let found = expiries("eu.main", &serde_json::from_value(spec).unwrap());
+        let sources = Vec::from_iter(found.into_iter().map(|it| it.source));
+        assert_eq!(sources, ["gateway/eu.main/a.test:443"]);
     }
 }

@@ -18,7 +18,7 @@ use super::{
     ports::Ports,
     rejection::{PORT_UNAVAILABLE, of_gateway},
 };
-use crate::{cache::Quarantine, certificates::Loader};
+use crate::{cache::Quarantine, certificates::Loader, node_state::NodeState};
 
 const QUARANTINED: &str =
     "the edge crashed repeatedly soon after receiving this version; it tries it again later";
@@ -106,9 +106,13 @@ impl ViewRouting {
     }
 
     /// Accepts connections on the staged ports, and closes all others.
-    pub(crate) fn activate(&mut self, listeners: &DynamicPorts) {
+    pub(crate) fn activate(&mut self, listeners: &DynamicPorts, state: &NodeState) {
         if let Some(ports) = self.ports.staged.take() {
             listeners.activate(ports);
+            let expiries = self.gateways.values().flat_map(|it| &it.expiries);
+            state
+                .gateway_certificates
+                .store(Arc::new(expiries.cloned().collect()));
         }
     }
 

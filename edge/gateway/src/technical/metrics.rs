@@ -120,7 +120,13 @@ impl Collector for ControlSide {
             None,
             MetricType::Gauge,
         )?;
-        for expiry in self.state.certificate_expiries() {
+        let of_gateways = self.state.gateway_certificates.load_full();
+        for expiry in self
+            .state
+            .certificate_expiries()
+            .iter()
+            .chain(of_gateways.iter())
+        {
             expiries
                 .encode_family(&[("certificate", expiry.source.as_str())])?
                 .encode_gauge(&(expiry.ends_ms / 1000))?;

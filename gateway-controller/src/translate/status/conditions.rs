@@ -24,6 +24,8 @@ pub(super) enum Type {
     Synced,
     #[strum(serialize = "tidegate.io/IgnoredFields")]
     IgnoredFields,
+    #[strum(serialize = "tidegate.io/CertificateInvalid")]
+    CertificateInvalid,
 }
 
 pub(super) struct Conditions<'a> {

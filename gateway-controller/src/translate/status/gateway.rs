@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use tidegate_model::gateway::Problem;
+use tidegate_model::gateway::{
+    Problem,
+    Reason::{CertificateInvalid, CertificateMissing},
+};
 
 use super::{
     conditions::{Conditions, Type},
@@ -35,12 +38,16 @@ pub(super) fn patches(
     for (key, state) in &ctx.gateways.states {
         let name = names::manifest(&ctx.settings.tag, key);
         let manifest = ctx.gateways.manifests.get(&name);
+        let own = || problems.get(&name).into_iter().flatten();
         let report = GatewayReport {
             counts: &counts,
             ports: manifest.map(|it| it.ports.as_slice()).unwrap_or_default(),
-            problem: problems
-                .get(&name)
-                .and_then(|all| all.first())
+            // The certificate of one listener leaves the others programmed.
+            problem: own()
+                .find(|it| !matches!(it.reason, CertificateInvalid | CertificateMissing))
+                .map(Cause::of_problem),
+            invalid_certificate: own()
+                .find(|it| it.reason == CertificateInvalid)
                 .map(Cause::of_problem),
             now,
         };
@@ -90,6 +97,10 @@ fn gateway(
                 .backend_certificate_error
                 .as_ref()
                 .or(unresolved.as_ref()),
+        )
+        .only_if(
+            Type::CertificateInvalid,
+            report.invalid_certificate.as_ref(),
         )
         .only_if(Type::InsecureFrontendValidationMode, insecure.as_ref())
         .only_if(Type::IgnoredFields, ignored(&object.spec, state).as_ref());

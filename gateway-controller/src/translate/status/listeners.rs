@@ -36,6 +36,7 @@ pub(super) struct GatewayReport<'a> {
     pub ports: &'a [Port],
     /// Why edges do not run the manifest.
     pub problem: Option<Cause>,
+    pub invalid_certificate: Option<Cause>,
     pub now: &'a str,
 }
 

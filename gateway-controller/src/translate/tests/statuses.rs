@@ -119,3 +119,16 @@ fn the_store_reports_only_changes_that_matter() {
         assert_eq!(f.cluster.put(key(id), yaml(object)), expected, "{object}");
     }
 }
+
+#[test]
+fn an_expired_certificate_has_a_condition_of_its_own() {
+    let mut f = Fixture::new();
+    let problem = Problem {
+        reason: Reason::CertificateInvalid,
+        message: "expired".into(),
+    };
+    f.problems.insert("eu.shop.main".into(), vec![problem]);
+    f.rule(BACKEND);
+    f.check(GATEWAY, "", "tidegate.io/CertificateInvalid=True");
+    f.check(GATEWAY, "/listeners/0", "Programmed=True");
+}

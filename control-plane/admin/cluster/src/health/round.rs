@@ -8,6 +8,7 @@ use std::{
 
 use tidegate_control_admin_certificates::statuses;
 use tidegate_control_admin_core::{AdminError, paging};
+use tidegate_control_admin_gateways::failing_apis;
 use tidegate_proto::admin::v1::{ApiHealth, Health, HealthCause, HealthCounts};
 use tidegate_state::{EnvironmentId, StateReader, derived::DerivedIndex as _, query};
 use tidegate_telemetry::clock::now_ms;
@@ -68,6 +69,7 @@ impl Round {
             (summary.seen.is_partial, summary.seen.now_ms) = (is_partial, now_ms);
             (summary.seen.revision, summary.seen.pause) = (revision, pause);
             summary.seen.webhooks = FailedWebhooks::of(state, environment)?.reasons();
+            summary.seen.routes = failing_apis(state, environment)?;
             let apis: Vec<Arc<Api>> = HealthIndex::of(state, environment)?
                 .0
                 .values()

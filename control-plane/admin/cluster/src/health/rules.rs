@@ -36,6 +36,8 @@ pub(super) struct Observations {
     pub certificates: Certificates,
     /// The failed webhooks, by the ID of their API.
     pub webhooks: HashMap<String, Vec<Reason>>,
+    /// A fault of the routes of each API that has one, by its ID.
+    pub routes: HashMap<String, String>,
     /// A node has not listed its edges.
     pub is_partial: bool,
     pub now_ms: u64,
@@ -110,6 +112,10 @@ fn judge_started(
     let mut reasons = Vec::from_iter(certificates.iter().filter_map(|it| it.reason(seen.now_ms)));
     reasons.extend(kafka_clusters::split_tenants(clusters));
     reasons.extend(seen.webhooks.get(id).into_iter().flatten().cloned());
+    let route_fault = seen.routes.get(id);
+    reasons.extend(
+        route_fault.map(|it| Reason::new(Health::Degraded, HealthCause::RequestsFailing, it)),
+    );
     let gap = seen.gap(deployment);
     let (mut is_down, mut has_traffic) = (!(regions.is_empty() && gap.is_some()), false);
     let has_outage = regions.iter().any(|it| is_outage(&it.traffic(id)));

@@ -431,3 +431,15 @@ fn a_webhook_that_cannot_decrypt_degrades_its_api() {
         assert!(reasons.iter().all(|it| it.message.ends_with(cause)));
     }
 }
+
+#[test]
+fn a_fault_of_a_route_is_a_reason() {
+    let mut seen = observe([]);
+    seen.routes.insert(shop().id, "no listener".to_owned());
+    let reasons = judge(&shop(), &seen, true).reasons;
+    assert!(
+        reasons
+            .iter()
+            .any(|it| it.message == "requests fail: no listener")
+    );
+}

@@ -6,8 +6,10 @@ use tidegate_model::gateway::{
     Match, Parent, PathMatch, Route, Rule, compile_regex, host_intersection, host_matches, overlaps,
 };
 
+use super::gateways::Gateways;
 use crate::{
-    index::{TagIndex, candidates},
+    gateway_summary::{GatewaySummary, Listener},
+    index::candidates,
     routes_by_host::RoutesByHost,
     routes_by_path::{RoutesByPath, segments},
     served_hosts::served_hosts,
@@ -17,9 +19,14 @@ use crate::{
 const REGEX_COST: usize = 1_000;
 
 /// The requests of one match, on one host of a listener.
+#[derive(Clone)]
 pub(super) struct Requests<'a> {
-    parent: &'a Parent,
-    listener_host: Option<&'a str>,
+    pub parent: &'a Parent,
+    pub listener: &'a Listener,
+    /// Their gateway before and after the write.
+    gateway: [&'a GatewaySummary; 2],
+    /// The namespace of their rule, if that has an `api`.
+    protected_by: Option<&'a str>,
     host: &'a str,
     conditions: Match,
     /// A second match that they all satisfy. Its path has no more segments.
@@ -29,20 +36,26 @@ pub(super) struct Requests<'a> {
 impl<'a> Requests<'a> {
     /// Returns those of a rule of `route`, on the listeners that exist.
     pub(super) fn of(
-        tag: &'a TagIndex,
+        gateways: &'a Gateways<'a>,
         route: &'a Route,
         rule: &'a Rule,
     ) -> impl Iterator<Item = Self> {
         let attached = route.parents.iter().filter_map(move |parent| {
-            let listeners = &tag.gateways.get(&parent.gateway)?.listeners;
-            Some((parent, listeners.get(&parent.listener)?.as_deref()))
+            let gateway = gateways.versions(&parent.gateway)?;
+            let listener = gateway
+                .into_iter()
+                .find_map(|it| it.listeners.get(&parent.listener))?;
+            Some((parent, listener, gateway))
         });
-        attached.flat_map(move |(parent, listener_host)| {
-            served_hosts(parent, listener_host).flat_map(move |host| {
+        let protected_by = rule.api.is_some().then_some(route.namespace.as_str());
+        attached.flat_map(move |(parent, listener, gateway)| {
+            served_hosts(parent, listener.host.as_deref()).flat_map(move |host| {
                 let matches = rule.effective_matches().into_owned();
                 matches.into_iter().map(move |conditions| Self {
                     parent,
-                    listener_host,
+                    listener,
+                    gateway,
+                    protected_by,
                     host,
                     conditions,
                     within: None,
@@ -51,10 +64,26 @@ impl<'a> Requests<'a> {
         })
     }
 
+    /// Returns those of them whose host matches `pattern`.
+    pub(super) fn on_host(&self, pattern: &'a str) -> Option<Self> {
+        Some(Self {
+            host: host_intersection(self.host, pattern)?,
+            ..self.clone()
+        })
+    }
+
+    /// Returns the listeners that get them before and after the write. The loss of all listeners is a finding of the gateway.
+    pub(super) fn listeners(&self) -> Option<[&'a Listener; 2]> {
+        let [before, after] = self
+            .gateway
+            .map(|it| it.select(self.listener, self.host, self.protected_by));
+        Some([before?, after.or(before)?])
+    }
+
     /// Returns the requests that two whole matches may share.
     pub(super) fn intersection(&self, other: &Self, budget: &mut usize) -> Option<Self> {
         let host = host_intersection(self.host, other.host)?;
-        if self.parent.listener != other.parent.listener
+        if self.listener.port != other.listener.port
             || overlaps(&self.to_route(), &other.to_route()).is_empty()
         {
             return None;
@@ -71,12 +100,16 @@ impl<'a> Requests<'a> {
         let mut both = [self.conditions.clone(), other.conditions.clone()];
         both.sort_by_key(|it| segments(&it.path).len());
         let [within, conditions] = both;
+        let protected = if self.protected_by.is_some() {
+            self
+        } else {
+            other
+        };
         Some(Self {
-            parent: self.parent,
-            listener_host: self.listener_host,
             host,
             conditions,
             within: Some(within),
+            ..*protected
         })
     }
 
@@ -119,17 +152,21 @@ impl<'a> Requests<'a> {
                 .all(|one| known().any(|it| it.query.contains(one)))
     }
 
-    /// Returns the first in precedence of the rules that match all these requests, with the ID of its route.
+    /// Returns the first in precedence of the rules that match all these requests on any of `listeners`, with the ID of its route.
     /// Each comparison is deducted from `budget`.
     pub(super) fn winner<'r>(
         &self,
+        listeners: &[&Listener],
         routes: impl Iterator<Item = (&'r str, &'r Route)>,
         budget: &mut usize,
     ) -> Option<(&'r str, &'r Rule)> {
         let mut candidates = Vec::new();
         for (id, route) in routes {
             *budget = budget.saturating_sub(route.parents.len());
-            let Some(host) = self.host_precedence(route) else {
+            let hosts = listeners
+                .iter()
+                .filter_map(|it| self.host_precedence(it, route));
+            let Some(host) = hosts.max() else {
                 continue;
             };
             for rule in &route.rules {
@@ -145,11 +182,11 @@ impl<'a> Requests<'a> {
         first.map(|((_, _, id), rule)| (id, rule))
     }
 
-    fn host_precedence(&self, route: &Route) -> Option<(bool, usize)> {
+    fn host_precedence(&self, listener: &Listener, route: &Route) -> Option<(bool, usize)> {
         let parents = route.parents.iter();
         parents
-            .filter(|it| it.gateway == self.parent.gateway && it.listener == self.parent.listener)
-            .flat_map(|it| served_hosts(it, self.listener_host))
+            .filter(|it| it.gateway == self.parent.gateway && it.listener == listener.name)
+            .flat_map(|it| served_hosts(it, listener.host.as_deref()))
             .filter(|pattern| host_matches(pattern, self.host))
             .map(|pattern| (!pattern.starts_with('*'), pattern.len()))
             .max()

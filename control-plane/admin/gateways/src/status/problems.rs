@@ -1,11 +1,15 @@
 //! Finds the problems of a tag, a gateway or a route. Each has at most one for each reason.
 
 use tidegate_model::gateway::{Problem, Reason, Route, RouteObject, Rule, host_intersection};
+use tidegate_telemetry::clock::now_ms;
 
-use super::edges::{FIRST_RELEASE, TagEdges};
+use super::{
+    edges::{FIRST_RELEASE, TagEdges},
+    listeners::{invalid_certificate, missing_certificate, shadowed_host},
+};
 use crate::{
     consents::{ConsentingApi, Consents},
-    index::{RouteEntry, TagIndex, Version},
+    index::{GatewayEntry, RouteEntry, TagIndex, Version},
 };
 
 const PROBLEMS_MAX: usize = 4;
@@ -36,8 +40,18 @@ impl TagStatus<'_> {
         Some(problem(Reason::EdgeOutdated, message))
     }
 
-    pub(super) fn of_gateway(&self, version: &Version) -> Vec<Problem> {
-        self.with_edges(version, [])
+    pub(super) fn of_gateway(&self, entry: &GatewayEntry) -> Vec<Problem> {
+        let own = [
+            (
+                Reason::CertificateInvalid,
+                invalid_certificate(&entry.summary, now_ms()),
+            ),
+            (
+                Reason::CertificateMissing,
+                missing_certificate(&entry.summary),
+            ),
+        ];
+        self.with_edges(&entry.version, own)
     }
 
     pub(super) fn of_route(&self, entry: &RouteEntry) -> Vec<Problem> {
@@ -52,13 +66,15 @@ impl TagStatus<'_> {
                 in_rules(route, |rule| self.unavailable_api(object, rule)),
             ),
             (Reason::NoParent, self.missing_parent(route)),
+            (Reason::HostShadowed, shadowed_host(self.index, route)),
             (
                 Reason::InvalidRule,
                 in_rules(route, |rule| rule.invalid.clone()),
             ),
             (
                 Reason::ProtectedRequests,
-                in_rules(route, suspension).or_else(|| self.protected_requests(entry)),
+                self.suspension(entry)
+                    .or_else(|| self.protected_requests(entry)),
             ),
         ];
         self.with_edges(&entry.version, own)
@@ -150,14 +166,33 @@ impl TagStatus<'_> {
             })
     }
 
+    fn suspension(&self, entry: &RouteEntry) -> Option<String> {
+        let mut rules = entry.object.route.rules.iter().enumerate();
+        let (index, rule) = rules.find(|(_, it)| it.suspended)?;
+        let denials = self
+            .index
+            .requirements(entry)
+            .denials(entry.bound(), self.consents, None);
+        let other = match denials.rules.get(&index) {
+            Some(namespace) => format!("the namespace {namespace:?}"),
+            None => "another namespace".to_owned(),
+        };
+        Some(format!(
+            "{}: it is suspended, because it overlaps an earlier rule of {other} without consent",
+            label(index, rule)
+        ))
+    }
+
     fn protected_requests(&self, entry: &RouteEntry) -> Option<String> {
         let route = &entry.object.route;
         let conflict = self.index.conflicts(entry).iter().find(|conflict| {
-            // As on edges, a rule protects nothing if it is not bound, or if its API denies the rule's own namespace.
+            // As on edges, a rule protects nothing if it is not bound, or if its API is not deployed.
             conflict.protected_api.as_ref().is_some_and(|api| {
-                let allows =
-                    |namespace: &str| self.consents.find(api, self.tag, namespace).is_some();
-                allows(&conflict.protected_namespace) && !allows(&route.namespace)
+                self.consents.is_deployed(api)
+                    && self
+                        .consents
+                        .find(api, self.tag, &route.namespace)
+                        .is_none()
             })
         })?;
         Some(format!(
@@ -167,12 +202,6 @@ impl TagStatus<'_> {
             route.namespace
         ))
     }
-}
-
-fn suspension(rule: &Rule) -> Option<String> {
-    let message =
-        "it is suspended, because it overlaps an earlier rule of another namespace without consent";
-    rule.suspended.then(|| message.to_owned())
 }
 
 /// Returns the first fault of any rule, after the label of that rule.

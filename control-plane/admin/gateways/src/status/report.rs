@@ -67,7 +67,7 @@ pub(crate) fn resource_status(
             .index
             .gateways
             .get(id)
-            .map(|it| status.of_gateway(&it.version)),
+            .map(|it| status.of_gateway(it)),
         _ => status.index.routes.get(id).map(|it| status.of_route(it)),
     };
     let mut problems = own.unwrap_or_default();
@@ -137,7 +137,7 @@ fn add_tag(response: &mut GetRoutingStatusResponse, status: &TagStatus<'_>) {
             GATEWAY_KIND,
             name,
             entry.version.document_revision,
-            status.of_gateway(&entry.version),
+            status.of_gateway(entry),
         );
     }
     for (name, entry) in routes {

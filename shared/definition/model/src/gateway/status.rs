@@ -80,6 +80,12 @@ pub enum Reason {
     ApiUnavailable,
     /// A rule would take the protected requests of another namespace.
     ProtectedRequests,
+    /// A more specific listener gets the requests for a host of the route.
+    HostShadowed,
+    /// A listener of an `https` port has no certificate.
+    CertificateMissing,
+    /// A certificate has expired, or is not valid yet.
+    CertificateInvalid,
     /// The control plane has rejected the controller's write.
     Rejected,
     /// The controller cannot reach the control plane.

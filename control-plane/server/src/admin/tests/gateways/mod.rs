@@ -5,6 +5,7 @@ mod bindings;
 mod exports;
 pub(super) mod fixture;
 mod impact;
+mod listener_faults;
 mod notices;
 mod protection;
 mod references;
