@@ -17,7 +17,8 @@ use tidegate_state::{EnvironmentId, Op};
 
 use super::{gateways::Gateways, listeners, requests::Requests};
 use crate::{
-    index::TagIndex, routes_by_host::RoutesByHost, routes_by_path::RoutesByPath, stored::object,
+    gateway_summary::Listener, index::TagIndex, routes_by_host::RoutesByHost,
+    routes_by_path::RoutesByPath, stored::object,
 };
 
 /// Intersecting two matches counts as this many comparisons.
@@ -181,35 +182,20 @@ impl Comparison<'_, '_> {
         [before, after]: &[Routes<'_>; 2],
         budget: &mut usize,
     ) -> Result<Option<(FindingKind, String)>, AdminError> {
-        // Another namespace cannot take protected requests, so it gets only what this one leaves.
         let is_own = |it: &(&str, &Route)| it.1.namespace == namespace;
         let Some([old, new]) = requests.listeners() else {
             return Ok(None);
         };
         // Requests that another listener takes but does not serve are still meant for the rule of their own listener.
         let is_shadowed = old.name != requests.listener.name
-            && requests
-                .winner(&[old], before.iter().copied(), budget)
-                .is_none();
+            && serving_rule(requests, old, namespace, before, budget).is_none();
         let old = if is_shadowed { requests.listener } else { old };
         let Some((old_id, old_rule)) =
             requests.winner(&[old], before.iter().copied().filter(is_own), budget)
         else {
             return Ok(None);
         };
-        let own = requests.winner(&[new], after.iter().copied().filter(is_own), budget);
-        let mut winner = own.or_else(|| requests.winner(&[new], after.iter().copied(), budget));
-        if new.name != requests.listener.name {
-            // A protected rule does not serve on another listener, but keeps its requests from the rules that it precedes.
-            let first = requests.winner(
-                &[new, requests.listener],
-                after.iter().copied().filter(is_own),
-                budget,
-            );
-            winner = winner.filter(|(_, rule)| {
-                first.is_none_or(|(_, it)| it.api.is_none() || it.api == rule.api)
-            });
-        }
+        let winner = serving_rule(requests, new, namespace, after, budget);
         let (code, change) = match (&old_rule.api, winner.map(|(id, rule)| (id, &rule.api))) {
             (_, None) if is_shadowed => return Ok(None),
             (_, None) if old.name != new.name => (
@@ -306,4 +292,31 @@ impl Comparison<'_, '_> {
             is_draft: false,
         });
     }
+}
+
+/// Returns the rule that serves `requests` of `namespace` on `listener`, with the ID of its route.
+fn serving_rule<'r>(
+    requests: &Requests<'_>,
+    listener: &Listener,
+    namespace: &str,
+    routes: &[(&'r str, &'r Route)],
+    budget: &mut usize,
+) -> Option<(&'r str, &'r Rule)> {
+    // Another namespace cannot take protected requests, so it gets only what this one leaves.
+    let own = || {
+        routes
+            .iter()
+            .copied()
+            .filter(move |it| it.1.namespace == namespace)
+    };
+    let found = requests.winner(&[listener], own(), budget);
+    let found = found.or_else(|| requests.winner(&[listener], routes.iter().copied(), budget))?;
+    if listener.name == requests.listener.name {
+        return Some(found);
+    }
+    // A protected rule does not serve on another listener, but keeps its requests from the rules that it precedes.
+    let first = requests.winner(&[listener, requests.listener], own(), budget);
+    first
+        .is_none_or(|(_, it)| it.api.is_none() || it.api == found.1.api)
+        .then_some(found)
 }

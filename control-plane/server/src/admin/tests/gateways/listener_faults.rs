@@ -67,6 +67,7 @@ fn a_shadowed_route_is_degraded_and_has_no_address() {
     assert_eq!(problems(&cluster, &[edge()]), ["eu.shop:HostShadowed"]);
     let routes = ApiRoutes::read(&cluster.state, ENV, &ApiId::unchecked("orders")).unwrap();
     assert!(routes.into_addresses().is_empty());
+    assert!(breaking(cluster.draft("eu", &[keyless("/")])).is_empty());
     assert_eq!(
         breaking(cluster.draft("eu", &[keyless("/orders/1")])),
         ["access-opens"]
