@@ -9,7 +9,7 @@ use std::{
 };
 
 use serde_json::Value;
-use tidegate_model::gateway::{CONTROLLER_MANAGER_PREFIX, Route};
+use tidegate_model::gateway::{CONTROLLER_MANAGER_PREFIX, Parent, Route};
 use tidegate_proto::admin::v1::{
     ApplyRequest, DeleteResourceRequest, GetResourceRequest, GetRoutingStatusRequest,
     GetRoutingStatusResponse, ListResourcesRequest, Resource, SourceDocument,
@@ -102,16 +102,19 @@ impl Client {
         Ok(listed)
     }
 
-    /// Makes a write, and records its success.
+    /// Makes a write, and records its success. A fallback leaves each parent from which its route `is_evicted`.
     pub(crate) async fn write(
         &self,
         write: &Write,
         differ: &mut Differ,
+        is_evicted: impl Fn(&Id, &Parent) -> bool,
     ) -> Result<(), ControlError> {
         match write {
             Write::Apply(batch) => self.apply(batch, differ).await,
             Write::Delete(id) => self.delete(id).await.map(|()| differ.deleted(id)),
-            Write::FailClosed(id, desired) => self.fail_closed(id, desired, differ).await,
+            Write::FailClosed(id, desired) => {
+                self.fail_closed(id, desired, differ, is_evicted).await
+            }
         }
     }
 
@@ -121,14 +124,19 @@ impl Client {
         id: &Id,
         desired: &Route,
         differ: &mut Differ,
+        is_evicted: impl Fn(&Id, &Parent) -> bool,
     ) -> Result<(), ControlError> {
         let stored = if differ.is_own(id) {
             self.route(id).await?
         } else {
             None
         };
+        let allowed = stored.clone().and_then(|mut route| {
+            route.parents.retain(|it| !is_evicted(id, it));
+            (!route.parents.is_empty()).then_some(route)
+        });
         let mut result = Ok(());
-        for route in fallbacks(desired, stored.as_ref()) {
+        for route in fallbacks(desired, allowed.as_ref()) {
             if stored.as_ref() == Some(&route) {
                 return Ok(());
             }

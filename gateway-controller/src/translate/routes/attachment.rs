@@ -79,12 +79,7 @@ fn accepting<'a>(
         let message = format!("{parent} is not attached, or has no such sectionName and port");
         return Err(Reason::NoMatchingParent.because(message));
     }
-    listeners.retain(|it| {
-        it.kinds.contains(&key.kind)
-            && ctx
-                .cluster
-                .allows(&it.spec.allowed_routes.namespaces, parent, key)
-    });
+    listeners.retain(|it| allows(ctx, parent, it, key));
     if listeners.is_empty() {
         let message = format!("the allowedRoutes of {parent} exclude this kind or namespace");
         return Err(Reason::NotAllowedByListeners.because(message));
@@ -95,6 +90,12 @@ fn accepting<'a>(
         return Err(Reason::NoMatchingListenerHostname.because(message));
     }
     Ok(listeners)
+}
+
+/// Whether the `allowedRoutes` of a listener of `parent` include a route.
+pub(super) fn allows(ctx: &Context<'_>, parent: &Key, listener: &Listener, route: &Key) -> bool {
+    let namespaces = &listener.spec.allowed_routes.namespaces;
+    listener.kinds.contains(&route.kind) && ctx.cluster.allows(namespaces, parent, route)
 }
 
 /// Returns the hostnames that both match. The result is also empty if neither has a hostname.

@@ -46,7 +46,8 @@ pub fn route(ctx: &Context<'_>, key: &Key, stored: &[Parent]) -> (RouteSummary, 
         summary.partially_invalid = Some(Box::new(Reason::UnsupportedValue.because(message)));
     }
     if is_detached && rules.iter().any(|rule| rule.api.is_some()) {
-        detached::keep_lost(&mut parents, stored);
+        summary.is_detached = true;
+        detached::keep_lost(ctx, key, &mut parents, stored);
     }
     // Invalid rules are deployed too, or their requests would reach a less protected route.
     let manifest = (!parents.is_empty() && !rules.is_empty()).then(|| Route {

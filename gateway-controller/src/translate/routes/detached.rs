@@ -1,9 +1,12 @@
 //! Keeps the requests of a route protected while it has lost a listener.
 
-use tidegate_model::gateway::{LISTENERS_MAX, Parent};
+use tidegate_model::gateway::{LISTENERS_MAX, Parent, host_intersection};
 
-use super::summary::Attachment;
-use crate::objects::{Cluster, Key, ObjectKind, route::RouteSpec};
+use super::{attachment::allows, summary::Attachment};
+use crate::{
+    objects::{Cluster, Key, ObjectKind, route::RouteSpec},
+    translate::{context::Context, gateway::Listener, names},
+};
 
 /// No listener's name begins with it.
 const PREFIX: &str = "detached:";
@@ -30,17 +33,60 @@ pub(super) fn lacks_parent(
 }
 
 /// Adds each `stored` parent that is lost, under the name of no listener. Edges then guard its hosts, but do not serve them.
-pub(super) fn keep_lost(parents: &mut Vec<Parent>, stored: &[Parent]) {
+pub(super) fn keep_lost(
+    ctx: &Context<'_>,
+    key: &Key,
+    parents: &mut Vec<Parent>,
+    stored: &[Parent],
+) {
     for old in stored {
         let name = old.listener.trim_start_matches(PREFIX);
         let is_attached = parents
             .iter()
             .any(|it| it.gateway == old.gateway && it.listener == name);
-        if !is_attached && parents.len() < LISTENERS_MAX {
+        if !is_attached && parents.len() < LISTENERS_MAX && !is_evicted(ctx, key, old) {
             parents.push(Parent {
                 listener: format!("{PREFIX}{name}"),
                 ..old.clone()
             });
         }
     }
+}
+
+/// Whether the Gateway no longer allows the route where it was. This ignores `parentRefs`, which the route's owner controls.
+pub(crate) fn is_evicted(ctx: &Context<'_>, key: &Key, old: &Parent) -> bool {
+    let all = &ctx.gateways.parents;
+    let Some((gateway, state)) = all.iter().find(|(it, _)| {
+        it.kind == ObjectKind::Gateway && names::manifest(&ctx.settings.tag, it) == old.gateway
+    }) else {
+        return false;
+    };
+    let name = old.listener.trim_start_matches(PREFIX);
+    for (owner, parent) in all.iter().filter(|(_, it)| it.gateway == *gateway) {
+        let mut listeners = parent.listeners.iter();
+        if let Some(same) = listeners.find(|it| names::listener(owner, &it.spec) == name) {
+            return !allows(ctx, owner, same, key);
+        }
+    }
+    // The listener is gone. The namespace may still use another for these hosts, or recreate its own ListenerSet.
+    let has_host = |listener: &Listener| {
+        listener.spec.hostname.as_deref().is_none_or(|host| {
+            old.hosts.is_empty()
+                || old
+                    .hosts
+                    .iter()
+                    .any(|it| host_intersection(host, it).is_some())
+        })
+    };
+    let may_move = state
+        .listeners
+        .iter()
+        .any(|it| has_host(it) && allows(ctx, gateway, it, key));
+    let set = Key::new(ObjectKind::ListenerSet, &key.namespace, "");
+    let may_recreate = name.starts_with(&set.qualified_name())
+        && ctx.cluster.gateways.get(gateway).is_some_and(|it| {
+            ctx.cluster
+                .allows(&it.spec.allowed_listeners.namespaces, gateway, &set)
+        });
+    !may_move && !may_recreate
 }

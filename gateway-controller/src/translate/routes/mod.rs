@@ -12,5 +12,6 @@ mod summary;
 mod widen;
 
 pub use build::route;
+pub(crate) use detached::is_evicted;
 pub(super) use summary::Attachment;
 pub use summary::RouteSummary;

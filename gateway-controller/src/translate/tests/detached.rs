@@ -43,3 +43,44 @@ fn a_protected_route_keeps_only_the_parents_that_it_has_lost() {
     );
     assert!(attach(&mut f, "name: foreign").is_empty());
 }
+
+#[test]
+fn allowed_routes_evict_a_protected_route_whatever_parent_it_names() {
+    let closed = "protocol: HTTP, allowedRoutes: {namespaces: {from: Selector}}";
+    for listeners in [
+        format!("{{name: web, port: 80, {closed}}}"),
+        format!("{{name: web, port: 81, {closed}}}"),
+        format!("{{name: web, port: 80, {closed}}}, {{name: b, port: 81, protocol: HTTP}}"),
+    ] {
+        for parent in ["name: main, sectionName: web", "name: missing"] {
+            let mut f = Fixture::new();
+            assert_eq!(attach(&mut f, "name: main"), ["80"]);
+            assert_eq!(attach(&mut f, parent).len(), 1);
+            f.gateway(&listeners, "");
+            assert!(attach(&mut f, parent).is_empty(), "{listeners} {parent}");
+        }
+    }
+}
+
+#[test]
+fn allowed_listeners_evict_the_protected_routes_of_a_set() {
+    let (mut f, parent) = (Fixture::new(), "kind: ListenerSet, name: own");
+    let listener = |host: &str| format!("{{name: a, port: 80, protocol: HTTP, hostname: {host}}}");
+    let set = |gateway: &str| {
+        format!(
+            "parentRef: {{name: {gateway}}}, listeners: [{}]",
+            listener("b.test")
+        )
+    };
+    f.gateway(
+        &listener("a.test"),
+        "allowedListeners: {namespaces: {from: All}}",
+    );
+    f.spec("ListenerSet shop/own", &set("main"));
+    assert_eq!(attach(&mut f, parent), ["shop/own/80/b.test"]);
+    f.spec("ListenerSet shop/own", &set("missing"));
+    assert_eq!(attach(&mut f, parent), ["detached:shop/own/80/b.test"]);
+    f.spec("ListenerSet shop/own", &set("main"));
+    f.gateway(&listener("a.test"), "");
+    assert!(attach(&mut f, parent).is_empty());
+}

@@ -25,7 +25,7 @@ pub fn failing_apis(
         return Ok(HashMap::new());
     }
     let consents = Consents::of(state, environment)?;
-    // Anybody can name an API, so a route without consent counts only if the API has no other.
+    // Any route can name an API, so one without consent counts only if the API has no other.
     let mut faults = BTreeMap::<&ApiId, Option<String>>::new();
     let mut denying = Vec::new();
     for (reference, ids) in index.references.by_key() {
