@@ -9,7 +9,7 @@ console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate 
 step = sh tools/step.sh
 # Lets the compiler's allocator use huge pages, because page faults are slow in virtual machines.
 huge_pages = MALLOC_CONF=thp:always,metadata_thp:always
-programs = --bin tidegate --bin tidegate-control --bin tidegate-edge
+programs = --bin tidegate --bin tidegate-control --bin tidegate-edge --bin tidegate-gateway-controller
 nextest = "$$(sh tools/install.sh nextest)" nextest
 run_tests = $(nextest) run --locked --workspace
 # A name that only the end-to-end tests contain needs no other test program.

@@ -22,6 +22,7 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry,sharing=locked \
     find . -path ./target -prune -o -type f -exec touch {} + \
     && make release \
     && install -D -t /programs target/release/tidegate target/release/tidegate-control target/release/tidegate-edge \
+        target/release/tidegate-gateway-controller \
     && strip --strip-debug /programs/*
 
 FROM debian:trixie-slim

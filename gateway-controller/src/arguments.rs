@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::Service;
 
 use crate::translate::Settings;
 
-/// Settings of `tidegate-control gateway-controller`.
+/// Settings of `tidegate-gateway-controller`.
 #[derive(Debug, clap::Args)]
 #[group(skip)]
 pub struct Arguments {

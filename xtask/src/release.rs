@@ -11,7 +11,12 @@ use std::{
 use anyhow::{Context as _, ensure};
 
 /// What is built without a profile. The benchmarks generate the traffic.
-const OTHER_PACKAGES: [&str; 3] = ["tidegate-cli", "tidegate-control-plane", "tidegate-benches"];
+const OTHER_PACKAGES: [&str; 4] = [
+    "tidegate-cli",
+    "tidegate-control-plane",
+    "tidegate-gateway-controller",
+    "tidegate-benches",
+];
 
 /// Programs that run beside the edge while it is trained.
 const COMPANIONS: [&str; 2] = ["tidegate", "tidegate-control"];

@@ -65,13 +65,12 @@ pub(super) fn measure(
 
     let measured = processes(
         cluster,
-        "^(traefik|tidegate-edge|tidegate-control gateway-controller)",
+        "^(traefik|tidegate-edge|tidegate-gateway-controller)",
     )?;
-    let mut nodes = processes(cluster, "^tidegate-control")?;
-    nodes.retain(|pid| !measured.contains(pid));
+    let nodes = processes(cluster, "^tidegate-control")?;
     let all = processes(
         cluster,
-        "^(traefik|tidegate-(edge|control)|[^ ]*/kube-apiserver)",
+        "^(traefik|tidegate-(edge|control|gateway)|[^ ]*/kube-apiserver)",
     )?;
     anyhow::ensure!(
         !measured.is_empty(),

@@ -36,8 +36,6 @@ const FILES_MIN: u64 = 4_096;
 /// that is down at `warn`: a million lines a day.
 const LOG_FILTER: &str = "info,openraft=warn,openraft::core::heartbeat=error,openraft::replication=error,\
                           openraft::engine::handler::replication_handler=error";
-/// Default log filter of the controller. kube logs a response that it cannot parse, which may have Secrets.
-const CONTROLLER_LOG_FILTER: &str = "info,kube_client=off,kube_runtime=off";
 
 /// Runs one node of the Tidegate control plane.
 #[derive(Debug, clap::Parser)]
@@ -75,19 +73,6 @@ enum Task {
     Restore(Box<recovery::RestoreArguments>),
     /// Forms a cluster from the pods of a Helm release, and keeps its keys and tokens in Secrets
     Setup(Box<setup::SetupArguments>),
-    /// Serves the Gateways and routes of a Kubernetes cluster through its edges
-    GatewayController {
-        #[command(flatten)]
-        arguments: Box<tidegate_gateway_controller::Arguments>,
-        /// Format of log lines on standard error: `text` or `json`
-        #[arg(
-            long,
-            env = "TIDEGATE_LOG_FORMAT",
-            value_name = "FORMAT",
-            default_value = "text"
-        )]
-        log_format: LogFormat,
-    },
 }
 
 fn main() -> ExitCode {
@@ -136,7 +121,7 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
         .context("cannot listen for signals")?;
     tidegate_telemetry::open_files::raise_limit(FILES_MIN);
     disable_huge_pages();
-    runtime(Builder::new_multi_thread())?.block_on(startup::run(config))
+    runtime()?.block_on(startup::run(config))
 }
 
 /// The allocator asks for huge pages, and each thread leaves several of them mostly unused.
@@ -151,15 +136,6 @@ fn run_task(task: Task) -> anyhow::Result<()> {
         Task::Recover(arguments) => run_job(recovery::recover(*arguments)),
         Task::Setup(arguments) => run_job(setup::run(*arguments)),
         Task::Restore(arguments) => run_job(recovery::restore(*arguments)),
-        Task::GatewayController {
-            arguments,
-            log_format,
-        } => {
-            disable_huge_pages();
-            tidegate_telemetry::init(log_format, CONTROLLER_LOG_FILTER)?;
-            let runtime = runtime(Builder::new_current_thread())?;
-            Ok(runtime.block_on(tidegate_gateway_controller::run(*arguments))?)
-        }
     }
 }
 
@@ -173,13 +149,13 @@ fn run_job(job: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> 
                 .map(|(old, new)| (*old, new.as_str())),
         ),
     )?;
-    runtime(Builder::new_multi_thread())?.block_on(job)
+    runtime()?.block_on(job)
 }
 
-fn runtime(mut builder: Builder) -> anyhow::Result<Runtime> {
+fn runtime() -> anyhow::Result<Runtime> {
     // An error only means that a provider is already installed.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-    builder
+    Builder::new_multi_thread()
         .enable_all()
         .build()
         .context("cannot start the runtime")

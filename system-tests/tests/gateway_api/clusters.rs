@@ -113,7 +113,7 @@ fn prepare_release(operator: &Operator<'_>) -> anyhow::Result<String> {
 /// Installs the release and copies the route. The edge and the controller are processes with the chart's accounts.
 fn start_second_cluster(operator: &Operator<'_>, server: &SecondApiServer) -> anyhow::Result<()> {
     let cluster = operator.cluster;
-    for program in ["tidegate-control", "tidegate-edge"] {
+    for program in ["tidegate-gateway-controller", "tidegate-edge"] {
         cluster.add_program(&Path::new(&*TIDEGATE).with_file_name(program))?;
     }
     let install = substitute(&prepare_release(operator)?, " --wait", "")?;
@@ -143,7 +143,7 @@ fn start_second_cluster(operator: &Operator<'_>, server: &SecondApiServer) -> an
         r#"tidegate-edge --data-dir us-edge --edge-id us-1 --join us.join --tags us \
              --http 127.0.0.1:0 --technical 127.0.0.1:0 &> {logs}/us-edge &
            jq '.users[0].user.token = "{controller_token}"' $KUBECONFIG > us.kubeconfig
-           KUBECONFIG=us.kubeconfig tidegate-control gateway-controller --server {NODES} --token-file us.token \
+           KUBECONFIG=us.kubeconfig tidegate-gateway-controller --server {NODES} --token-file us.token \
              --ca-file ca.pem --tag us --namespace us --edge-selector app=edge \
              --service-template '{{"spec": {{"type": "ClusterIP"}}}}' &> {logs}/us-controller &"#
     ))?;

@@ -56,11 +56,15 @@ impl Image {
     /// Returns the image that `deploy/Dockerfile` makes of the programs in a folder.
     #[must_use]
     pub fn tidegate(tag: &str, programs: &Path) -> Self {
+        // Releases before 0.3.0 lack it.
+        let controller = programs.join("tidegate-gateway-controller");
         Self {
             name: format!("registry.example.com/tidegate:{tag}"),
             programs: ["tidegate", "tidegate-control", "tidegate-edge"]
                 .map(|name| programs.join(name))
-                .into(),
+                .into_iter()
+                .chain(controller.exists().then_some(controller))
+                .collect(),
             entrypoint: Vec::new(),
             user: 10001,
             home: "/var/lib/tidegate".to_owned(),

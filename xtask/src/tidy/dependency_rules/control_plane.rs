@@ -192,7 +192,6 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-control-peers",
             "tidegate-control-quota",
             "tidegate-control-score",
-            "tidegate-gateway-controller",
             "tidegate-identity",
             "tidegate-input",
             "tidegate-model",

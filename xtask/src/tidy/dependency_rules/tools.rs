@@ -53,6 +53,8 @@ pub(super) const RULES: &[Rule] = &[
             "tidegate-model",
             "tidegate-net",
             "tidegate-proto",
+            "tidegate-telemetry",
+            "tidegate-version",
             "tidegate-wire",
         ],
         never: &["openraft", "rocksdb"],

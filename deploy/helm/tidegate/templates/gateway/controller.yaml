@@ -37,8 +37,7 @@ spec:
       containers:
         - {{ include "tidegate.container" (dict "root" . "component" "edge" "name" "gateway-controller" "resources" ($gateway.resources | default dict)) | indent 10 | trim }}
           command:
-            - tidegate-control
-            - gateway-controller
+            - tidegate-gateway-controller
             {{- range $gateway.server | default (printf "%s.%s.svc:7400" $name .Release.Namespace) | splitList "," }}
             - {{ print "--server=" . | quote }}
             {{- end }}
