@@ -68,9 +68,10 @@ fn a_shadowed_route_is_degraded_and_has_no_address() {
     let routes = ApiRoutes::read(&cluster.state, ENV, &ApiId::unchecked("orders")).unwrap();
     assert!(routes.into_addresses().is_empty());
     assert!(breaking(cluster.draft("eu", &[keyless("/")])).is_empty());
+    // The edit also gives up the rest of `/`.
     assert_eq!(
         breaking(cluster.draft("eu", &[keyless("/orders/1")])),
-        ["access-opens"]
+        ["route-vanishes", "access-opens"]
     );
 }
 
