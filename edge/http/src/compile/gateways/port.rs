@@ -232,6 +232,17 @@ impl CompiledPort {
                 if guard.rule.api == found.rule.api || listener.host_len(guard, host).is_some() {
                     return false;
                 }
+                // A listener that may not take the request from a wider one cannot block it either.
+                if let Some(namespace) = &other.namespace
+                    && protects(&found.rule, apis)
+                    && !shares_with(&found.rule, namespace, apis)
+                    && listeners()
+                        .skip_while(|it| !Arc::ptr_eq(it, other))
+                        .skip(1)
+                        .any(|wider| wider.host_len(found, host).is_some())
+                {
+                    return false;
+                }
                 // A rule that is on both listeners gains no precedence from the host of the more specific one.
                 let found_host = other
                     .host_len(found, host)
