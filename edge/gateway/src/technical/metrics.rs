@@ -121,12 +121,8 @@ impl Collector for ControlSide {
             MetricType::Gauge,
         )?;
         let of_gateways = self.state.gateway_certificates.load_full();
-        for expiry in self
-            .state
-            .certificate_expiries()
-            .iter()
-            .chain(of_gateways.iter())
-        {
+        let own = self.state.certificate_expiries();
+        for expiry in own.iter().chain(of_gateways.iter()) {
             expiries
                 .encode_family(&[("certificate", expiry.source.as_str())])?
                 .encode_gauge(&(expiry.ends_ms / 1000))?;
