@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2027-01-02T13:47:56Z"
+date: "2027-01-02T17:32:21Z"
 gatewayAPIChannel: experimental
 gatewayAPIVersion: v1.6.3
 implementation:
@@ -19,11 +19,13 @@ profiles:
       Passed: 36
       Skipped: 0
   extended:
-    result: success
+    result: partial
+    skippedTests:
+    - GatewayInfrastructureMetadata
     statistics:
       Failed: 0
-      Passed: 56
-      Skipped: 0
+      Passed: 57
+      Skipped: 1
     supportedFeatures:
     - BackendTLSPolicy
     - BackendTLSPolicySANValidation
@@ -33,6 +35,7 @@ profiles:
     - GatewayFrontendClientCertificateValidationInsecureFallback
     - GatewayHTTPListenerIsolation
     - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayInfrastructure
     - GatewayPort8080
     - GatewayStaticAddresses
     - HTTPRoute303RedirectStatusCode
@@ -62,10 +65,8 @@ profiles:
     - HTTPRouteRetryConnectionError
     - HTTPRouteSchemeRedirect
     - ListenerSet
-    unsupportedFeatures:
-    - GatewayInfrastructure
   name: GATEWAY-HTTP
-  summary: Core tests succeeded. Extended tests succeeded.
+  summary: Core tests succeeded. Extended tests partially succeeded with 1 test skips.
 - core:
     result: success
     statistics:
@@ -73,11 +74,13 @@ profiles:
       Passed: 14
       Skipped: 0
   extended:
-    result: success
+    result: partial
+    skippedTests:
+    - GatewayInfrastructureMetadata
     statistics:
       Failed: 0
-      Passed: 9
-      Skipped: 0
+      Passed: 10
+      Skipped: 1
     supportedFeatures:
     - GatewayAddressEmpty
     - GatewayBackendClientCertificate
@@ -85,10 +88,9 @@ profiles:
     - GatewayFrontendClientCertificateValidationInsecureFallback
     - GatewayHTTPListenerIsolation
     - GatewayHTTPSListenerDetectMisdirectedRequests
+    - GatewayInfrastructure
     - GatewayPort8080
     - GatewayStaticAddresses
     - ListenerSet
-    unsupportedFeatures:
-    - GatewayInfrastructure
   name: GATEWAY-GRPC
-  summary: Core tests succeeded. Extended tests succeeded.
+  summary: Core tests succeeded. Extended tests partially succeeded with 1 test skips.
