@@ -160,11 +160,14 @@ fn a_released_edge_holds_up_only_a_switch_that_it_would_reject() -> anyhow::Resu
         &bundle,
         &["--kafka-plain", "127.0.0.1:0"],
     )?;
-    for name in ["a", "b"] {
-        system.deploy("orders.json", &api(&[name]))?;
-    }
-    let file = system.write("orders.json", &api(&["a", "b"]))?;
-    let arguments = ["apply", "-f", &file, "--deploy"];
+    system.deploy("orders.json", &api(&["a"]))?;
+    let file = system.write("orders.json", &api(&["b"]))?;
+    let error = system.fails(&["apply", "-f", &file, "--deploy"])?;
+    assert!(error.contains("skip or lose records"), "{error}");
+    let arguments = ["apply", "-f", &file, "--deploy", "--allow-breaking"];
+    system.ok(&[&arguments[..], &["--wait"]].concat())?;
+
+    system.write("orders.json", &api(&["a", "b"]))?;
     let error = system.fails(&arguments)?;
     assert!(error.contains("the edge released is older"), "{error}");
     system.kill("released")?;
