@@ -206,17 +206,27 @@ impl fmt::Display for Requests<'_> {
     }
 }
 
-/// Returns whether `wide` matches every path that `narrow` does. Regular expressions are compared as text.
+/// Returns whether `wide` is certain to match every path that `narrow` does.
 fn covers(wide: &PathMatch, narrow: &PathMatch) -> bool {
     match (wide, narrow) {
         (PathMatch::Prefix(prefix), _) if prefix == "/" => true,
-        (
-            PathMatch::Prefix(prefix),
-            PathMatch::Exact(path) | PathMatch::Prefix(path) | PathMatch::Regex(path),
-        ) => path
-            .trim_start_matches('^')
+        (PathMatch::Prefix(prefix), _) => segments(narrow)
             .strip_prefix(prefix.trim_end_matches('/'))
             .is_some_and(|rest| rest.is_empty() || rest.starts_with('/')),
         (one, other) => one == other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_prefix_covers_no_pattern_that_can_match_outside_it() {
+        let prefix = PathMatch::Prefix("/a".into());
+        for (pattern, expected) in [("^/a/x.*", true), ("/a/x|/b", false), ("/a/?x", false)] {
+            let path = PathMatch::Regex(pattern.into());
+            assert_eq!(covers(&prefix, &path), expected, "{pattern}");
+        }
     }
 }
