@@ -53,6 +53,12 @@ impl LastCluster {
             Duration::from_millis(now_ms().saturating_sub(it)) < TRANSACTION_TIMEOUT_MAX
         })
     }
+
+    fn begin_switch(&mut self) {
+        // Connections notice a switch by a different time.
+        self.switched_ms = Some(now_ms()).max(self.switched_ms.map(|it| it.saturating_add(1)));
+        self.changed_ms = self.switched_ms;
+    }
 }
 
 impl ClusterHistory {
@@ -123,9 +129,7 @@ impl ClusterHistory {
                 current = id.as_deref(),
                 "a Kafka API has switched to another cluster"
             );
-            // Connections notice a switch by a different time.
-            last.switched_ms = Some(now_ms()).max(last.switched_ms.map(|it| it.saturating_add(1)));
-            last.changed_ms = last.switched_ms;
+            last.begin_switch();
         }
         last.fences_untagged = match tags {
             ProducerTags::Off | ProducerTags::Issued => last.id.is_some(),
@@ -137,11 +141,18 @@ impl ClusterHistory {
         true
     }
 
-    /// Notes that all other edges have reported other clusters, as in a failover to a new region. A producer without a
-    /// tag then comes from one of those, unless older edges, which report nothing, have used this cluster.
+    /// Begins a switch because all other edges have reported other clusters, as in a failover to a new region. Every running
+    /// client then comes from one of those, unless older edges, which report nothing, have used this cluster.
     pub(super) fn record_unreported(&mut self, api: &str) {
-        if let Some(last) = self.0.get_mut(api).filter(|it| !it.has_lacked_tags) {
-            last.replaced_ms = Some(now_ms());
+        let last = self.0.get_mut(api);
+        if let Some(last) = last.filter(|it| !it.has_lacked_tags && it.changed_ms.is_none()) {
+            tracing::info!(
+                tidegate.api.id = api,
+                current = last.id.as_deref(),
+                "a Kafka API uses an additional cluster, which its clients see as a switch"
+            );
+            last.begin_switch();
+            (last.replaced_ms, last.fences_untagged) = (last.switched_ms, true);
         }
     }
 

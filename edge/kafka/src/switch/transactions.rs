@@ -41,6 +41,8 @@ pub(crate) struct Transactions {
     pub(crate) is_verified_by_broker: bool,
     /// Whether a producer has been initialised on it, so that its transactions begin in this cluster.
     pub(crate) is_initialised: bool,
+    /// Whether a producer without a tag has used it while tags were on.
+    pub(crate) has_checked_origin: bool,
 }
 
 /// Whether a request comes from a transactional producer.

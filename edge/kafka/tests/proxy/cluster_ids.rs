@@ -375,6 +375,36 @@ async fn a_new_edge_fences_an_untagged_commit_if_reports_show_another_cluster() 
 }
 
 #[tokio::test]
+async fn every_edge_of_a_new_region_takes_its_cluster_for_a_switch() {
+    let mut times = SwitchTimes::default();
+    times.clusters.add(&KnownCluster {
+        region: "failed".to_owned(),
+        id: "first".to_owned(),
+        ..KnownCluster::default()
+    });
+    // Each edge starts after the report of the previous one, and has no tenant itself.
+    for reported_tenant in ["other", "", ""] {
+        let (directory, mut broker) = (tempfile::tempdir().unwrap(), cluster("second").await);
+        let history = directory.path().join("history");
+        let edge = start_with(&[], Some(&history));
+        deploy_with_times(&edge, api(&[&broker]), times.clone());
+        until_saved(&history, "second").await;
+        assert_fenced(&edge, &mut broker, 3).await;
+        assert_fetch_waits(&edge).await;
+
+        let routes = edge.live.load();
+        let report = routes.api("orders").unwrap().active_cluster(&edge.live);
+        times.clusters.add(&KnownCluster {
+            tenant: reported_tenant.to_owned(),
+            id: "second".to_owned(),
+            changed_ms: report.changed_ms,
+            fences_untagged: report.changed_ms.is_some(),
+            ..KnownCluster::default()
+        });
+    }
+}
+
+#[tokio::test]
 async fn a_member_cannot_commit_in_another_cluster_at_the_same_address() {
     let directory = tempfile::tempdir().unwrap();
     let [before, after] = ["before", "after"].map(|it| directory.path().join(it));

@@ -41,13 +41,14 @@ impl KnownClusters {
     }
 
     /// Returns the cluster that the clients of a new edge have last used, if that edge finds the cluster `id`. A new
-    /// region has no former cluster.
+    /// region or tenant shares the history of those that use the same cluster.
     #[must_use]
     pub fn last_used(&self, tenant: &str, region: &str, id: &str) -> Option<&KnownCluster> {
+        let is_own = |it: &KnownCluster| it.tenant == tenant && it.region == region;
         self.0
             .iter()
-            .filter(|it| it.tenant == tenant && (it.region == region || it.id == id))
-            .max_by_key(|it| (it.region == region, it.id == id, it.changed_ms))
+            .filter(|it| is_own(it) || it.id == id)
+            .max_by_key(|it| (is_own(it), it.id == id, it.changed_ms))
     }
 
     /// Adds an edge's report. Only edges decide what is a switch, so their disagreement is none.
@@ -58,7 +59,16 @@ impl KnownClusters {
                 known.clone_from(report);
             }
         } else if self.0.len() < CLUSTERS_MAX {
-            self.0.push(report.clone());
+            // An edge does not report a switch that it has learnt from here, but its successors need it too.
+            let shared = self.last_used(&report.tenant, &report.region, &report.id);
+            let shared =
+                shared.filter(|it| it.id == report.id && it.changed_ms > report.changed_ms);
+            let latest = shared.unwrap_or(report);
+            self.0.push(KnownCluster {
+                changed_ms: latest.changed_ms,
+                fences_untagged: latest.fences_untagged,
+                ..report.clone()
+            });
         }
     }
 
@@ -112,13 +122,13 @@ mod tests {
     #[test]
     fn a_switch_concerns_only_its_tenant_and_region() {
         let reports = [report("eu", "b", Some(5)), report("us", "b", None)];
-        let mut known = KnownClusters(vec![report("eu", "a", None)]);
+        let mut known = KnownClusters(vec![report("eu", "a", None), report("us", "b", None)]);
         reports.iter().for_each(|it| known.add(it));
         known.remove_replaced(&reports, 6);
         assert_eq!(known.last_used("", "eu", "a"), Some(&reports[0]));
         assert_eq!(known.last_used("", "us", "b"), Some(&reports[1]));
         assert_eq!(known.last_used("", "asia", "b"), Some(&reports[0]));
         assert_eq!(known.last_used("", "asia", "c"), None);
-        assert_eq!(known.last_used("other", "eu", "b"), None);
+        assert_eq!(known.last_used("other", "eu", "a"), None);
     }
 }

@@ -54,7 +54,7 @@ pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 5], Adm
             FindingCode::ProducerTagsOff,
             apis_without_producer_tags(state)?,
             "producer tags are off, so a switch of clusters can lose the records of a transaction in these Kafka APIs",
-            "upgrade or stop the edges before 0.3.0, and run `tidegate cluster raise-level`; tags then turn on by themselves",
+            "tags turn on within a minute once no edge is older than 0.3.0 and `tidegate cluster raise-level` has run",
         ),
         (!movable.is_empty()).then(|| {
             let apis = names(movable.iter().map(String::as_str));

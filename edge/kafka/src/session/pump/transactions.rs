@@ -40,6 +40,7 @@ impl Pump<'_> {
             tag: ProducerTag::of(id),
             is_verified_by_broker: range.is_some_and(|(_, last)| last >= VERIFICATION_VERSION),
             is_initialised: false,
+            has_checked_origin: false,
         }));
         Ok(())
     }
@@ -81,7 +82,10 @@ impl Pump<'_> {
             Issuer::Untagged if self.requires_tags(own) || self.is_suspect_commit(own, &body) => {
                 "it began before a switch of clusters, or on an edge that issues no tags"
             }
-            Issuer::Untagged => return None,
+            Issuer::Untagged => {
+                self.warn_of_unknown_origin();
+                return None;
+            }
             // The broker has either issued this ID as it is, or rejects the transaction.
             Issuer::Tagged(tag) if tag != own.tag && !self.is_of_other_cluster(tag) => return None,
             Issuer::Tagged(tag) if tag != own.tag => "it began in another cluster",
@@ -105,6 +109,30 @@ impl Pump<'_> {
         let body = error_response(head.key, head.version, &body, code)?;
         let frame = response(head.key, head.version, head.correlation, &body);
         Some(RequestAction::Respond(frame))
+    }
+
+    /// Warns once if a producer from before tags may be of another region's cluster. Fencing it would stop every such
+    /// producer in an upgrade.
+    fn warn_of_unknown_origin(&self) {
+        let Some(mut own) = self.transactions.get() else {
+            return;
+        };
+        if !self.are_tags_on() || std::mem::replace(&mut own.has_checked_origin, true) {
+            return;
+        }
+        self.transactions.set(Some(own));
+        let (id, routes) = (self.advertised.api.id.as_str(), self.server.live.load());
+        let mut known = routes
+            .api(id)
+            .into_iter()
+            .flat_map(|it| it.known_clusters.all());
+        if known.any(|it| ProducerTag::of(Some(it.id.as_str())) != own.tag) {
+            tracing::warn!(
+                client = %self.session.remote,
+                tidegate.api.id = id,
+                "a transactional Kafka producer has no tag: restart it before it moves to another region"
+            );
+        }
     }
 
     fn current_transactions(&self) -> Option<Transactions> {
