@@ -124,7 +124,8 @@ impl Differ {
     /// Returns the next few writes, in order.
     ///
     /// Gateways are deleted first, which frees their ports. Routes are deleted last, so that a renamed route serves
-    /// without a gap. A rejected change is tried alone, so that it fails no batch again.
+    /// without a gap. A Gateway gets an additional listener after its routes, whose requests that listener would otherwise
+    /// reject until the last batch. A rejected change is tried alone, so that it fails no batch again.
     pub(crate) fn round(&self, now: Instant) -> Vec<Write> {
         let new = || {
             self.changes
@@ -139,7 +140,11 @@ impl Differ {
         let mut writes = Vec::from_iter(deletions(Kind::Gateway));
         let mut manifests =
             Vec::from_iter(new().filter_map(|(_, change)| change.manifest.as_ref()));
-        manifests.sort_by_key(|&manifest| (manifest.id.kind, &manifest.rank));
+        manifests.sort_by_cached_key(|&manifest| {
+            let stored = self.stored.get(&manifest.id);
+            let waits = stored.is_some_and(|it| it.gains_listener(manifest));
+            (waits, manifest.id.kind, &manifest.rank)
+        });
         let batch = first_batch(&manifests);
         let is_last = batch.len() == manifests.len();
         if !batch.is_empty() {
@@ -172,6 +177,7 @@ impl Differ {
             etag,
             is_own: true,
             bound_ports: manifest.bound_ports.clone(),
+            listeners: manifest.listeners.clone(),
             protected_parents: manifest.protected_parents(),
             write: self.writes,
         };

@@ -43,6 +43,9 @@ pub(crate) struct Id {
     pub(crate) name: String,
 }
 
+/// The port and the name of each listener of a Gateway.
+type Listeners = Box<[(u16, String)]>;
+
 /// A manifest to apply. It has no `Debug`, because it can contain private keys.
 #[derive(Clone)]
 pub(crate) struct Manifest {
@@ -51,13 +54,18 @@ pub(crate) struct Manifest {
     pub(super) digest: blake3::Hash,
     pub(super) rank: Rank,
     pub(super) bound_ports: Vec<u16>,
+    pub(super) listeners: Listeners,
     /// The route, if it names an API.
     pub(super) protected: Option<Arc<Route>>,
 }
 
 impl Manifest {
     pub(crate) fn gateway(name: &str, gateway: &Gateway) -> Self {
+        let ports = gateway.ports.iter();
+        let listeners =
+            ports.flat_map(|port| port.listeners.iter().map(|it| (port.port, it.name.clone())));
         Self {
+            listeners: listeners.collect(),
             bound_ports: gateway.ports.iter().map(Port::bound).collect(),
             ..Self::new(Kind::Gateway.id(name), gateway)
         }
@@ -93,6 +101,7 @@ impl Manifest {
             json,
             rank: Rank::default(),
             bound_ports: Vec::new(),
+            listeners: Listeners::default(),
             protected: None,
         }
     }
@@ -105,6 +114,7 @@ pub(crate) struct Stored {
     pub(super) etag: String,
     pub(super) is_own: bool,
     pub(super) bound_ports: Vec<u16>,
+    pub(super) listeners: Listeners,
     /// The parents of a route that names an API.
     pub(super) protected_parents: Box<[Parent]>,
     /// The number of the write that stored it, or of the list that found it.
@@ -122,14 +132,27 @@ impl Stored {
             .as_ref()
             .map(Manifest::protected_parents)
             .unwrap_or_default();
+        let listeners = manifest
+            .as_ref()
+            .map(|it| it.listeners.clone())
+            .unwrap_or_default();
         let (digest, ports) = manifest.ok().map(|it| (it.digest, it.bound_ports)).unzip();
         Self {
             digest,
             etag,
             is_own: managed_by(document) == Some(manager),
             bound_ports: ports.unwrap_or_default(),
+            listeners,
             protected_parents,
             write: 0,
         }
+    }
+
+    /// Whether `new` keeps all listeners of this Gateway, and adds one that can take their requests.
+    pub(super) fn gains_listener(&self, new: &Manifest) -> bool {
+        let is_open = |port: u16| self.listeners.iter().any(|it| it.0 == port);
+        let on_open_ports = new.listeners.iter().filter(|it| is_open(it.0));
+        on_open_ports.count() > self.listeners.len()
+            && self.listeners.iter().all(|it| new.listeners.contains(it))
     }
 }

@@ -140,6 +140,30 @@ fn gateways_come_first_and_then_the_oldest_routes() {
 }
 
 #[test]
+fn an_additional_listener_on_an_open_port_waits_for_its_routes() {
+    let listening = |http: &[&str], https: &[&str]| {
+        let ports = [(80, http), (443, https)].map(|(port, names)| {
+            let listeners = Vec::from_iter(names.iter().map(|name| json!({"name": name})));
+            json!({"port": port, "listeners": listeners})
+        });
+        Manifest::gateway(
+            "main",
+            &serde_json::from_value(json!({"ports": ports})).unwrap(),
+        )
+    };
+    for (edited, expected) in [
+        (listening(&["any", "shop"], &[]), "a main"),
+        (listening(&["any"], &["shop"]), "main a"),
+        (listening(&["blog", "shop"], &[]), "main a"),
+    ] {
+        let (mut differ, now) = having(&[listening(&["any"], &[]), route("a", 1)]);
+        differ.put(edited);
+        differ.put(route("a", 2));
+        assert_eq!(round(&mut differ, now), [expected]);
+    }
+}
+
+#[test]
 fn batches_are_limited_and_deletions_wait_for_the_last() {
     let (mut differ, now) = having(&[route("gone", 1)]);
     differ.remove(Kind::Route.id("gone"));
