@@ -46,5 +46,5 @@ pub use self::{
     leader::{follow_apis, update_references},
     publish::PublishRoutes,
     service::GatewayService,
-    status::{failing_apis, routing_status},
+    status::{failing_apis, gateways_with_expired_certificates, routing_status},
 };

@@ -1,9 +1,11 @@
 //! Finds the resources of the kind `Certificate` that expire, are revoked, have an invalid chain, cannot be ordered, or reach no edge.
+//! It also finds the expired certificates of gateways.
 
 use std::collections::BTreeSet;
 
 use tidegate_control_admin_certificates::{State, Status, checked_statuses};
 use tidegate_control_admin_core::AdminError;
+use tidegate_control_admin_gateways::gateways_with_expired_certificates;
 use tidegate_model::{FindingCode, TagSelector};
 use tidegate_proto::{
     admin::v1::{Finding, finding::Severity},
@@ -21,7 +23,7 @@ const REPLACE: &str =
 pub(super) fn check(
     state: &dyn StateReader,
     edges: &[PeerEdge],
-) -> Result<[Vec<Finding>; 6], AdminError> {
+) -> Result<[Vec<Finding>; 7], AdminError> {
     let views = BTreeSet::from_iter(edges.iter().map(|edge| (&edge.environment, &edge.tags)));
     let is_served = |it: &Status| {
         views.iter().any(|(environment, tags)| {
@@ -85,5 +87,19 @@ pub(super) fn check(
             "cannot be ordered",
             "the leader tries again; see the cause: tidegate certificate list",
         ),
+        Vec::from_iter(of_gateways(state)?),
     ])
+}
+
+fn of_gateways(state: &dyn StateReader) -> Result<Option<Finding>, AdminError> {
+    let gateways = gateways_with_expired_certificates(state, now_ms())?;
+    let listed = names(gateways.iter().map(String::as_str));
+    Ok((!gateways.is_empty()).then(|| {
+        finding(
+            Severity::Error,
+            FindingCode::CertificateExpired,
+            format!("certificates of these gateways have expired: {listed}"),
+            "renew them in the manifest or the Kubernetes Secret; see which: tidegate get gateways",
+        )
+    }))
 }

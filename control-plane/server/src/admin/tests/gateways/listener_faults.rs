@@ -1,7 +1,9 @@
 //! What impact, status and health say about listeners and rules that do not serve.
 
 use serde_json::{Value, json};
-use tidegate_control_admin_gateways::{ApiRoutes, failing_apis};
+use tidegate_control_admin_gateways::{
+    ApiRoutes, failing_apis, gateways_with_expired_certificates,
+};
 use tidegate_state::ApiId;
 
 use super::fixture::{consenting, edge, gateway, problems, route, with_gateway};
@@ -116,4 +118,7 @@ fn status_reports_missing_and_expired_certificates() {
             .unwrap();
         assert_eq!(problems(&cluster, &[edge()]).concat(), expected);
     }
+    let expired = |now_ms| gateways_with_expired_certificates(&cluster.state, now_ms).unwrap();
+    assert!(expired(0).is_empty());
+    assert_eq!(expired(u64::MAX), ["DEFAULT/eu.tls"]);
 }

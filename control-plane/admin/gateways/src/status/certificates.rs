@@ -1,0 +1,35 @@
+//! Finds the gateways with expired certificates, for `doctor`.
+
+use tidegate_control_admin_core::{AdminError, paging};
+use tidegate_state::{StateReader, derived::DerivedIndex as _, query};
+
+use crate::index::RoutingIndex;
+
+/// Returns each as `ENVIRONMENT/NAME`.
+pub fn gateways_with_expired_certificates(
+    state: &dyn StateReader,
+    now_ms: u64,
+) -> Result<Vec<String>, AdminError> {
+    let (mut environments, mut found) = (Vec::new(), Vec::new());
+    paging::for_each(
+        |after| query::environments(state, after, query::PAGE_MAX),
+        |stored| environments.push(stored.value.id),
+    )?;
+    for environment in &environments {
+        let index = RoutingIndex::of(state, environment)?;
+        for (name, gateway) in index.tags.values().flat_map(|it| &it.gateways) {
+            let served = gateway
+                .summary
+                .listeners
+                .values()
+                .flat_map(|it| &it.certificates);
+            if served
+                .chain(&gateway.summary.backend_certificate)
+                .any(|it| it.expires_ms <= now_ms)
+            {
+                found.push(format!("{environment}/{name}"));
+            }
+        }
+    }
+    Ok(found)
+}
