@@ -107,6 +107,15 @@ impl<'a> Binder<'a> {
                 Some(document) => documents.push(document.value),
                 None => self.reserve(id)?,
             }
+            // A suspended rule is the latest of all, so only its reservation shows that it can serve again.
+            if let Some(origin) = stored::edited_route(id)
+                && !entry.object.exemptions.is_empty()
+                && !self.written.contains_key(origin)
+                && let Some(document) = ROUTES.get(state, environment, origin)?
+            {
+                bytes += document.value.document.len();
+                documents.push(document.value);
+            }
             bytes += stored::object_bytes(state, &entry.version.object_hash)?.len();
             bytes += encode(&entry.binding.inherited).len();
             if bytes > BYTES_PER_WRITE {
@@ -161,17 +170,30 @@ impl<'a> Binder<'a> {
                     message,
                 ));
             }
-            if let Some(Some((object, binding))) = self.written.get_mut(id) {
-                for rule in denials.rules.into_keys() {
-                    object.route.rules[rule].suspended = true;
-                    binding.matches[rule].fill(LAST);
-                }
+            if !denials.rules.is_empty() {
+                self.suspend(id, denials.rules.into_keys());
             }
             // Again, for the rules that are now suspended.
             self.reserve_dropped(id);
             self.release_resumed(id)?;
         }
         Ok(())
+    }
+
+    fn suspend(&mut self, id: &str, rules: impl Iterator<Item = usize>) {
+        let Some(Some((object, binding))) = self.written.get_mut(id) else {
+            return;
+        };
+        for rule in rules {
+            object.route.rules[rule].suspended = true;
+            binding.matches[rule].fill(LAST);
+        }
+        if let Some(before) = self.resolver.index.route(id)
+            && before.object.route.namespace == object.route.namespace
+        {
+            let kept = BoundRoute { object, binding }.inherit_suspended(before.bound());
+            binding.inherited.extend(kept);
+        }
     }
 
     /// Reserves the protected requests that a written route has lost.

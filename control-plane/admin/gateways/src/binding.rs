@@ -3,10 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::{Deserialize, Serialize};
-use tidegate_model::gateway::{Match, Parent, Route, RouteObject, Rule, host_key, host_keys};
+use tidegate_model::gateway::{
+    Match, Overlap, Route, RouteObject, Rule, host_key, host_keys, overlaps,
+};
 use tidegate_state::ApiId;
 
 use crate::{
+    part::{HostedMatch, Part},
     routes_by_host::hosts,
     seniority::{HostedRule, Seniority},
 };
@@ -107,7 +110,7 @@ impl Binding {
 
     /// Returns since when a rule whose host or match has `number` has had the requests that `theirs` matches too.
     pub(crate) fn since(&self, number: u64, ours: HostedRule<'_>, theirs: HostedRule<'_>) -> u64 {
-        if number == LAST || ours.1.api.is_none() {
+        if (number == LAST && theirs.1.api.is_some()) || ours.1.api.is_none() {
             return number;
         }
         let older = self
@@ -121,22 +124,45 @@ impl Binding {
 impl<'a> BoundRoute<'a> {
     /// Returns what its bound rules inherit from those of `predecessors`.
     pub(crate) fn inherit(self, predecessors: &[BoundRoute<'_>]) -> Vec<Seniority> {
-        let mut sources = Vec::new();
-        for other in predecessors {
-            let current = other.seniority();
-            sources.extend(other.binding.inherited.iter().map(|it| it.within(&current)));
-            sources.push(current);
-        }
+        let sources = Vec::from_iter(predecessors.iter().flat_map(|it| it.history()));
         self.seniority().inherit(&sources)
     }
 
+    /// Returns what its suspended rules keep of the place that they had in the version `before`.
+    pub(crate) fn inherit_suspended(self, before: BoundRoute<'_>) -> Vec<Seniority> {
+        let mut sources = before.history();
+        // The route has inherited the others already.
+        sources.retain_mut(|it| !std::mem::replace(&mut it.was_suspended, true));
+        self.seniority_of(|rule| rule.suspended).inherit(&sources)
+    }
+
+    /// Returns since when it has protected its requests.
+    fn history(self) -> Vec<Seniority> {
+        let current = self.seniority();
+        let inherited = self
+            .binding
+            .inherited
+            .iter()
+            .map(|it| match it.was_suspended {
+                true => it.clone(),
+                false => it.within(&current),
+            });
+        let mut history = Vec::from_iter(inherited);
+        history.push(current);
+        history
+    }
+
     fn seniority(self) -> Seniority {
+        self.seniority_of(|rule| self.object.api_of(rule).is_some())
+    }
+
+    fn seniority_of(self, select: impl Fn(&Rule) -> bool) -> Seniority {
         let mut seniority = Seniority::default();
         for ((gateway, host), number) in self.hosts() {
             seniority.add_host(gateway, host_key(host), number);
         }
         let rules = self.object.route.rules.iter().enumerate();
-        for (index, rule) in rules.filter(|it| self.object.api_of(it.1).is_some()) {
+        for (index, rule) in rules.filter(|it| select(it.1)) {
             for (one, number) in self.matches(index, rule) {
                 seniority.add_match(one, number);
             }
@@ -197,6 +223,47 @@ impl<'a> BoundRoute<'a> {
         parts
     }
 
+    /// Returns each of its matches on each of its hosts.
+    pub(crate) fn hosted_matches(self) -> impl Iterator<Item = HostedMatch<'a>> {
+        let rules = self.object.route.rules.iter().enumerate();
+        rules.flat_map(move |(position, rule)| {
+            let matches = self.matches(position, rule).into_iter();
+            matches.flat_map(move |(condition, number)| {
+                self.hosts()
+                    .map(move |((gateway, host), host_number)| HostedMatch {
+                        gateway,
+                        host,
+                        rule,
+                        position,
+                        condition: condition.clone(),
+                        number: number.max(host_number),
+                    })
+            })
+        })
+    }
+
+    /// Returns its rules that may win requests which `protected` keeps.
+    pub(crate) fn preceding(self, protected: &RouteObject) -> Vec<Overlap> {
+        let mut found = overlaps(&self.object.route, &protected.route);
+        if !found.is_empty() && !protected.exemptions.is_empty() {
+            found.clear();
+            for one in self.hosted_matches() {
+                if !protected
+                    .exemptions
+                    .iter()
+                    .any(|it| one.has(it, &self.object.route.namespace))
+                {
+                    let (rule, (_, mut part)) = (one.position, one.part());
+                    part.route.rank.clone_from(&self.object.route.rank);
+                    let own = overlaps(&part.route, &protected.route).into_iter();
+                    found.extend(own.map(|it| Overlap { rule, ..it }));
+                }
+            }
+        }
+        found.retain(|it| it.precedes);
+        found
+    }
+
     /// Whether a rule has requests from before `number`.
     pub(crate) fn is_older(self, rule: usize, number: u64) -> bool {
         let has_older = |numbers: &Vec<u64>| numbers.iter().any(|it| *it < number);
@@ -206,11 +273,7 @@ impl<'a> BoundRoute<'a> {
     fn part(self, has_host: impl Fn(u64) -> bool, has_match: impl Fn(u64) -> bool) -> Part {
         let mut part = Part::default();
         for ((gateway, host), _) in self.hosts().filter(|it| has_host(it.1)) {
-            part.route.parents.push(Parent {
-                gateway: gateway.to_owned(),
-                listener: String::new(),
-                hosts: Vec::from_iter(host.map(str::to_owned)),
-            });
+            part.add_host(gateway, host);
         }
         for (index, rule) in self.object.route.rules.iter().enumerate() {
             let selected = self
@@ -219,23 +282,9 @@ impl<'a> BoundRoute<'a> {
                 .filter(|it| has_match(it.1));
             let matches = Vec::from_iter(selected.map(|it| it.0));
             if !matches.is_empty() {
-                part.positions.push(index);
-                part.route.rules.push(Rule {
-                    api: rule.api.clone(),
-                    suspended: rule.suspended,
-                    matches,
-                    ..Rule::default()
-                });
+                part.add_rule(index, rule, matches);
             }
         }
         part
     }
-}
-
-/// Some hosts and matches of a route. It has no rank, because an edit can change that without becoming new.
-#[derive(Default)]
-pub(crate) struct Part {
-    pub route: Route,
-    /// The position of each rule in the whole route.
-    pub positions: Vec<usize>,
 }

@@ -246,8 +246,8 @@ impl TagIndex {
         entry.conflicts.get_or_init(|| {
             let (route, mut conflicts) = (&entry.object.route, BTreeSet::new());
             for (_, BoundRoute { object: other, .. }) in self.rivals(route) {
-                let found = overlaps(route, &other.route).into_iter();
-                conflicts.extend(found.filter(|it| it.precedes).map(|it| Conflict {
+                let found = entry.bound().preceding(other).into_iter();
+                conflicts.extend(found.map(|it| Conflict {
                     rule: it.rule,
                     protected_namespace: other.route.namespace.clone(),
                     protected_api: other.api_of(&other.route.rules[it.protected_rule]).cloned(),

@@ -2,14 +2,18 @@
 //!
 //! Rules without an API need no check here: edges hold them back for each request.
 
-use std::{cell::LazyCell, collections::BTreeMap};
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use tidegate_model::gateway::{Route, overlaps};
 use tidegate_state::ApiId;
 
 use crate::{
-    binding::{BoundRoute, Part},
+    binding::{BoundRoute, LAST},
     consents::Consents,
+    part::Part,
 };
 
 /// A consent without which a rule cannot be bound.
@@ -31,9 +35,9 @@ enum Grantor {
     OwnApi,
 }
 
-/// The requirements of one route, each with the ID of a route that causes it.
+/// The requirements of one route, each with the IDs of the routes that cause it.
 #[derive(Clone)]
-pub(crate) struct Requirements(BTreeMap<Requirement, String>);
+pub(crate) struct Requirements(BTreeMap<Requirement, BTreeSet<String>>);
 
 /// The rules that cannot be bound, by position.
 #[derive(Default)]
@@ -42,6 +46,8 @@ pub(crate) struct Denials {
     pub rules: BTreeMap<usize, String>,
     /// The other route and the reason, for those whose denied requests are new.
     pub new: BTreeMap<usize, (String, String)>,
+    /// The IDs of all routes that cause them.
+    pub routes: BTreeSet<String>,
 }
 
 impl Requirements {
@@ -51,7 +57,10 @@ impl Requirements {
         others: &[(&str, BoundRoute<'_>)],
         first_new: u64,
     ) -> Self {
-        let (parts, mut found) = (LazyCell::new(|| own.parts()), BTreeMap::new());
+        let (parts, mut found) = (
+            LazyCell::new(|| own.parts()),
+            BTreeMap::<_, BTreeSet<_>>::new(),
+        );
         for &(id, other) in others {
             if overlaps(&other.object.route, &own.object.route).is_empty() {
                 continue;
@@ -59,7 +68,7 @@ impl Requirements {
             for theirs in other.parts() {
                 for ours in parts.iter() {
                     for requirement in between((own, ours), (other, &theirs), first_new) {
-                        found.entry(requirement).or_insert_with(|| id.to_owned());
+                        found.entry(requirement).or_default().insert(id.to_owned());
                     }
                 }
             }
@@ -75,7 +84,7 @@ impl Requirements {
         edit: Option<u64>,
     ) -> Denials {
         let (route, mut denials) = (&own.object.route, Denials::default());
-        for (requirement, other) in &self.0 {
+        for (requirement, others) in &self.0 {
             if requirement.is_void(&route.tag, consents) {
                 continue;
             }
@@ -89,7 +98,8 @@ impl Requirements {
                 denials
                     .rules
                     .insert(rule, requirement.other_namespace.clone());
-                if requirement.is_new {
+                denials.routes.extend(others.iter().cloned());
+                if let Some(other) = others.first().filter(|_| requirement.is_new) {
                     denials.new.entry(rule).or_insert((other.clone(), reason));
                 }
             }
@@ -110,6 +120,14 @@ impl Requirements {
 
 /// A route, and one of its parts with its number.
 type Side<'a> = (BoundRoute<'a>, &'a (u64, Part));
+
+/// Whether the first of two stored parts lacks a consent because of the second.
+pub(crate) fn is_denied(own: Side<'_>, other: Side<'_>, consents: &Consents) -> bool {
+    let route = &own.0.object.route;
+    between(own, other, LAST)
+        .iter()
+        .any(|it| !it.is_void(&route.tag, consents) && it.rejection(route, consents).is_some())
+}
 
 /// Returns the consents that the first part needs because of the second.
 fn between(

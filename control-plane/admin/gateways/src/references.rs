@@ -9,6 +9,7 @@ use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 use crate::{
     binding::{Binding, ListenerHost},
     consents::Consents,
+    exemptions,
     index::{Listeners, Reference, RouteEntry, RoutingIndex},
     stored::{edited_route, tag_of},
 };
@@ -61,7 +62,7 @@ impl<'a> Resolver<'a> {
             RouteObject {
                 route,
                 apis,
-                reserved: false,
+                ..RouteObject::default()
             },
             binding,
         ))
@@ -99,7 +100,7 @@ impl<'a> Resolver<'a> {
     }
 
     /// Returns the positions of the rules of a stored route that should be suspended.
-    pub(crate) fn denied_rules(self, entry: &RouteEntry) -> BTreeSet<usize> {
+    fn denied_rules(self, entry: &RouteEntry) -> BTreeSet<usize> {
         let tag = self.index.tags.get(&entry.object.route.tag);
         tag.map(|it| {
             it.requirements(entry)
@@ -169,16 +170,21 @@ impl<'a> Resolver<'a> {
         let suspended = route.rules.iter().enumerate().filter(|it| it.1.suspended);
         !entry.has_expired(self.now_ms)
             && expected == entry.object.apis.get(&reference.name)
-            && suspended.map(|it| it.0).eq(self.denied_rules(entry))
+            && match is_reserved {
+                true => {
+                    entry.object.exemptions == exemptions::find(self.index, self.consents, entry)
+                }
+                false => suspended.map(|it| it.0).eq(self.denied_rules(entry)),
+            }
     }
 }
 
-/// Whether a route has a rule for reserved requests whose API is unknown or does not consent.
+/// Whether a route has a rule for reserved requests that names an API, but is not bound to it.
 pub(crate) fn awaits(object: &RouteObject, reserved: &RouteObject) -> bool {
     !object.reserved
         && object.route.namespace == reserved.route.namespace
         && overlaps(&object.route, &reserved.route).iter().any(|it| {
-            let name = object.route.rules[it.rule].api.as_ref();
-            name.is_some_and(|name| !object.apis.contains_key(name))
+            let rule = &object.route.rules[it.rule];
+            rule.api.is_some() && object.api_of(rule).is_none()
         })
 }

@@ -2,10 +2,11 @@
 
 use std::mem;
 
-use tidegate_model::gateway::{Match, Parent, Route, RouteObject};
+use tidegate_model::gateway::{Match, Parent, Route, RouteObject, Rule};
 
 use crate::{
     binding::Binding,
+    exemptions::{self, is_exempt},
     index::{RouteEntry, RoutingIndex},
     references::{Resolver, awaits},
     stored::{EDIT_SEPARATOR, edited_route, tag_of},
@@ -39,19 +40,14 @@ pub(crate) fn remainder(
         RouteObject::clone(&entry.object),
         Binding::clone(&entry.binding),
     );
-    let (route, denied) = (&entry.object.route, resolver.denied_rules(entry));
     object.reserved = true;
     object
         .apis
         .retain(|_, api| resolver.consents.is_deployed(api));
-    object.route.rules.clear();
-    binding.matches.clear();
-    for (index, (rule, numbers)) in route.rules.iter().zip(&entry.binding.matches).enumerate() {
-        if object.api_of(rule).is_some() && !denied.contains(&index) {
-            object.route.rules.push(rule.clone());
-            binding.matches.push(numbers.clone());
-        }
-    }
+    object.exemptions = exemptions::find(resolver.index, resolver.consents, entry);
+    retain(&mut object, &mut binding, |object, rule, one| {
+        object.api_of(rule).is_some() && !is_exempt(&object.exemptions, &object.route, one)
+    });
     binding
         .apis
         .retain(|name, _| object.apis.contains_key(name));
@@ -92,6 +88,16 @@ pub(crate) fn dropped(
             .filter(|it| it.api.is_none() || new.api_of(it).is_some())
             .any(|it| it.effective_matches().contains(one))
     };
+    retain(&mut object, &mut binding, |_, _, one| !is_kept(one));
+    (!object.route.rules.is_empty()).then_some((object, binding))
+}
+
+/// Keeps the selected matches, with their rules, numbers and exemptions.
+fn retain(
+    object: &mut RouteObject,
+    binding: &mut Binding,
+    select: impl Fn(&RouteObject, &Rule, &Match) -> bool,
+) {
     let rules = mem::take(&mut object.route.rules).into_iter();
     for (mut rule, numbers) in rules.zip(mem::take(&mut binding.matches)) {
         let all = rule
@@ -99,14 +105,18 @@ pub(crate) fn dropped(
             .into_owned()
             .into_iter()
             .zip(numbers);
-        let (matches, numbers): (Vec<Match>, Vec<u64>) = all.filter(|it| !is_kept(&it.0)).unzip();
+        let (matches, numbers): (Vec<Match>, Vec<u64>) =
+            all.filter(|it| select(object, &rule, &it.0)).unzip();
         if !matches.is_empty() {
             rule.matches = matches;
             object.route.rules.push(rule);
             binding.matches.push(numbers);
         }
     }
-    (!object.route.rules.is_empty()).then_some((object, binding))
+    let rules = &object.route.rules;
+    object
+        .exemptions
+        .retain(|it| rules.iter().any(|rule| rule.matches.contains(&it.reserved)));
 }
 
 /// Whether a parent has had every host only because it was stored before its listener.

@@ -20,6 +20,9 @@ pub(crate) struct Seniority {
     /// By gateway and host key. The origin is the length of a host key.
     hosts: BTreeMap<String, BTreeMap<String, Since<usize>>>,
     matches: Vec<(Match, Since<Match>)>,
+    /// Whether it counts only against rules without an API, because others may have protected its requests since.
+    #[serde(default)]
+    pub was_suspended: bool,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -64,7 +67,10 @@ impl Seniority {
 
     /// Returns it for only those requests that `limit` has too.
     pub(crate) fn within(&self, limit: &Self) -> Self {
-        let mut common = Self::default();
+        let mut common = Self {
+            was_suspended: self.was_suspended,
+            ..Self::default()
+        };
         for (gateway, key, _) in self.all_hosts().chain(limit.all_hosts()) {
             if let (Some(since), Some(_)) = (self.host(gateway, key), limit.host(gateway, key)) {
                 common.set_host(gateway, key, since.clone());
@@ -85,6 +91,9 @@ impl Seniority {
     /// Returns its number for the requests that both rules match, if it has them all. It has none if `ours` has since gained
     /// precedence over a rule with an API, because that takes protected requests.
     pub(crate) fn number(&self, ours: HostedRule<'_>, theirs: HostedRule<'_>) -> Option<u64> {
+        if self.was_suspended && theirs.1.api.is_some() {
+            return None;
+        }
         let (own_hosts, other_hosts) = (keys(ours.0), keys(theirs.0));
         let (mut latest, mut by_host) = (0_u64, BTreeSet::new());
         for &(gateway, key) in own_hosts.union(&other_hosts) {
@@ -130,13 +139,15 @@ impl Seniority {
 
     /// Whether it has had all requests of `other` for at least as long.
     fn includes(&self, other: &Self) -> bool {
-        other.all_hosts().all(|(gateway, key, since)| {
-            self.host(gateway, key)
-                .is_some_and(|it| it.number <= since.number)
-        }) && other.matches.iter().all(|(one, since)| {
-            let mut all = self.matches.iter();
-            all.any(|it| it.1.number <= since.number && covers(&it.0, &[one]))
-        })
+        (other.was_suspended || !self.was_suspended)
+            && other.all_hosts().all(|(gateway, key, since)| {
+                self.host(gateway, key)
+                    .is_some_and(|it| it.number <= since.number)
+            })
+            && other.matches.iter().all(|(one, since)| {
+                let mut all = self.matches.iter();
+                all.any(|it| it.1.number <= since.number && covers(&it.0, &[one]))
+            })
     }
 
     /// Returns the oldest entry that includes a host.
@@ -167,7 +178,7 @@ fn keys(route: &Route) -> BTreeSet<(&str, &str)> {
 }
 
 /// Whether `wide` is certain to match each request that satisfies all of `narrow`.
-fn covers(wide: &Match, narrow: &[&Match]) -> bool {
+pub(crate) fn covers(wide: &Match, narrow: &[&Match]) -> bool {
     let has_header = |one: &ValueMatch| {
         let mut all = narrow.iter().flat_map(|it| &it.headers);
         all.any(|it| {

@@ -178,7 +178,7 @@ impl TagStatus<'_> {
             None => "another namespace".to_owned(),
         };
         Some(format!(
-            "{}: it is suspended, because it overlaps an earlier rule of {other} without consent",
+            "{}: it is suspended, because it overlaps an earlier rule or reservation of {other} without consent",
             label(index, rule)
         ))
     }

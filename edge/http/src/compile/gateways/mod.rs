@@ -1,5 +1,6 @@
 //! Gateways with their Routes: Gateway, port, listener, host, and then the matches of that host by path.
 
+mod exemption;
 mod gateway;
 mod groups;
 mod host_index;

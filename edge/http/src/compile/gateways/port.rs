@@ -42,7 +42,7 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn accepts(&self, candidate: &Candidate) -> bool {
-        if candidate.rule.route.is_reserved && !self.is_held_back_by(&candidate.rule) {
+        if candidate.rule.route.is_reserved && !self.is_held_back_by(candidate) {
             return false;
         }
         let comparison = match self.selected {
@@ -61,10 +61,12 @@ impl Search<'_> {
     }
 
     /// The rule of a deleted route is never selected. It only keeps its requests from other namespaces.
-    fn is_held_back_by(&self, reserved: &CompiledRule) -> bool {
+    fn is_held_back_by(&self, reserved: &Candidate) -> bool {
         self.selected.is_some_and(|it| {
-            protects(reserved, self.apis)
-                && !shares_with(reserved, &it.rule.route.namespace, self.apis)
+            let namespace = &it.rule.route.namespace;
+            protects(&reserved.rule, self.apis)
+                && !shares_with(&reserved.rule, namespace, self.apis)
+                && !reserved.exemptions.allow(self.input, namespace)
         })
     }
 

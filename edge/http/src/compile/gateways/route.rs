@@ -10,10 +10,10 @@ use tidegate_edge_core::{
 };
 use tidegate_model::{
     ApiId,
-    gateway::{Parent, PortProtocol, Precedence, Rank, RouteObject, Rule, keyless_api_id},
+    gateway::{Match, Parent, PortProtocol, Precedence, Rank, RouteObject, Rule, keyless_api_id},
 };
 
-use super::matcher::Matcher;
+use super::{exemption::Exemptions, matcher::Matcher};
 use crate::compile::rule::{RuleAction, RuleContext, Upstreams};
 
 /// What the rules of a Route share.
@@ -51,6 +51,7 @@ pub(crate) struct CompiledRule {
 pub(super) struct Candidate {
     pub(super) matcher: Matcher,
     pub(super) precedence: Precedence,
+    pub(super) exemptions: Exemptions,
     /// Among all matches of its Route.
     pub(super) position: usize,
     pub(super) rule: Arc<CompiledRule>,
@@ -217,11 +218,12 @@ impl Compiler<'_> {
                 action,
                 only_redirects_to_https: only_redirects_to_https(rule),
             });
-            for (matcher, precedence) in matchers {
+            for (matcher, spec) in matchers {
                 let (position, rule) = (candidates.len(), Arc::clone(&rule));
                 candidates.push(Arc::new(Candidate {
                     matcher,
-                    precedence,
+                    precedence: spec.precedence(),
+                    exemptions: Exemptions::compile(object, gateway_id, &spec),
                     position,
                     rule,
                 }));
@@ -252,11 +254,11 @@ fn only_redirects_to_https(rule: &Rule) -> bool {
 }
 
 /// Returns the valid matches of a rule, and the error of the first other one.
-fn matchers(rule: &Rule) -> (Vec<(Matcher, Precedence)>, Result<(), ApiRejection>) {
+fn matchers(rule: &Rule) -> (Vec<(Matcher, Match)>, Result<(), ApiRejection>) {
     let (mut valid, mut checked) = (Vec::new(), Ok(()));
     for (index, spec) in rule.effective_matches().iter().enumerate() {
         match Matcher::compile(spec, rule) {
-            Ok(matcher) => valid.push((matcher, spec.precedence())),
+            Ok(matcher) => valid.push((matcher, spec.clone())),
             Err(mut rejected) => {
                 rejected.path = format!("matches[{index}].{}", rejected.path);
                 checked = checked.and(Err(rejected));

@@ -4,7 +4,9 @@ use serde_json::{Value, json};
 use tidegate_control_admin_gateways::update_references;
 use tidegate_proto::admin::v1::ApplyRequest;
 
-use super::fixture::{consenting, edge, gateway, is_bound, problems, route, with_gateway};
+use super::fixture::{
+    assert_nothing_expires, consenting, edge, gateway, is_bound, problems, route, with_gateway,
+};
 use crate::admin::tests::{
     cluster::{ADMIN, Cluster},
     rules::assert_rejected,
@@ -89,6 +91,67 @@ fn a_withdrawal_suspends_only_the_later_rule_that_overlaps() {
     assert!(is_bound(&cluster, "b", 1));
     allow(&mut cluster, "a", "*");
     assert_eq!(bound(&cluster), [true, true]);
+}
+
+#[test]
+fn a_suspended_rule_keeps_its_place_and_the_requests_outside_the_overlap() {
+    for (earlier, api) in [(own("a", "/pay"), "a"), (route("a", "/pay", None), "b")] {
+        let mut cluster = sharing(&[earlier, own("b", "/"), route("c", "/cart", None)]);
+        let (both, rival) = ([consenting(api, &["a", "b"])], [own("d", "/stock")]);
+        let others = [consenting("b", &["a", "b"]), consenting("d", &["d"])];
+        cluster.deploy(ADMIN, &others).unwrap();
+
+        allow(&mut cluster, api, api);
+        assert!(!is_bound(&cluster, "b", 0));
+        assert_nothing_expires(&cluster);
+        assert_rejected(cluster.draft("eu", &rival), "still reserved");
+
+        cluster.deploy(ADMIN, &both).unwrap();
+        assert!(is_bound(&cluster, "b", 0));
+        assert_nothing_expires(&cluster);
+    }
+}
+
+#[test]
+fn a_suspended_rule_reserves_nothing_within_the_earlier_rule() {
+    let mut cluster = sharing(&[own("a", "/"), own("b", "a.test/pay")]);
+    allow(&mut cluster, "b", "b");
+    let apis = [consenting("a", &["a", "c"]), consenting("c", &["c"])];
+    cluster.deploy(ADMIN, &apis).unwrap();
+    cluster.draft("eu", &[own("c", "a.test/pay")]).unwrap();
+    allow(&mut cluster, "a", "*");
+    settle(&mut cluster);
+    assert!(is_bound(&cluster, "c", 0) && !is_bound(&cluster, "b", 0));
+}
+
+#[test]
+fn a_rule_within_the_earlier_one_resumes_before_later_plain_rules() {
+    let later = [own("b", "/pay")];
+    let mut cluster = sharing(&[own("a", "/"), later[0].clone(), route("c", "/pay/x", None)]);
+    allow(&mut cluster, "b", "b");
+    for (round, namespace) in ["a", "*", "a", "*"].into_iter().enumerate() {
+        allow(&mut cluster, "a", namespace);
+        assert_eq!(is_bound(&cluster, "b", 0), namespace == "*");
+        let mut edited = later.clone();
+        edited[0]["spec"]["rules"][0]["name"] = format!("round{round}").into();
+        cluster.draft("eu", &edited).unwrap();
+        settle(&mut cluster);
+    }
+    assert_eq!(bound(&cluster), [true, true]);
+}
+
+#[test]
+fn a_suspended_rule_blocks_no_request_of_a_large_earlier_route() {
+    let large = |mut document: Value, suffix: &str| {
+        let hosts = (0..16).map(|it| format!("h{it}.test"));
+        let matches = (0..30).map(|it| json!({"path": {"prefix": format!("/{it}{suffix}")}}));
+        document["spec"]["parents"][0]["hosts"] = hosts.collect();
+        document["spec"]["rules"][0]["matches"] = matches.collect();
+        document
+    };
+    let mut cluster = sharing(&[large(route("a", "/", None), "/x"), large(own("b", "/"), "")]);
+    allow(&mut cluster, "b", "b");
+    assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ProtectedRequests"]);
 }
 
 #[test]

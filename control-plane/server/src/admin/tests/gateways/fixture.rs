@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::{AdminError, resource::plain::Viewer};
-use tidegate_control_admin_gateways::routing_status;
+use tidegate_control_admin_gateways::{routing_status, update_references};
 use tidegate_proto::{admin::v1::GetRoutingStatusResponse, raft::v1::PeerEdge};
 use tidegate_state::query;
 
@@ -83,6 +83,11 @@ pub(in crate::admin::tests) fn is_bound(cluster: &Cluster, namespace: &str, rule
     let rule = &published["route"]["rules"][rule];
     let name = rule["api"].as_str().filter(|_| rule["suspended"].is_null());
     name.is_some_and(|name| published["apis"][name].is_string())
+}
+
+pub(super) fn assert_nothing_expires(cluster: &Cluster) {
+    let write = update_references(&cluster.state, u64::MAX).unwrap();
+    assert!(write.ops.is_empty());
 }
 
 /// Returns an edge of `eu` that runs everything.

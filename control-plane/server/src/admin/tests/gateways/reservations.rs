@@ -4,7 +4,10 @@ use serde_json::{Value, json};
 use tidegate_control_admin_gateways::update_references;
 use tidegate_proto::admin::v1::ApplyRequest;
 
-use super::fixture::{consenting, edge, gateway, is_bound, object, route, status, with_gateway};
+use super::fixture::{
+    assert_nothing_expires, consenting, edge, gateway, is_bound, object, route, status,
+    with_gateway,
+};
 use crate::admin::tests::{
     cluster::{ADMIN, Cluster, with},
     rules::assert_rejected,
@@ -84,11 +87,6 @@ fn with_later_plain_rule() -> Cluster {
         cluster.draft("eu", &[document]).unwrap();
     }
     cluster
-}
-
-fn assert_nothing_expires(cluster: &Cluster) {
-    let write = update_references(&cluster.state, u64::MAX).unwrap();
-    assert!(write.ops.is_empty());
 }
 
 #[test]

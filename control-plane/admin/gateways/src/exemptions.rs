@@ -1,0 +1,92 @@
+//! Finds the requests that a reservation must leave to earlier rules, because it lacks a consent for them.
+
+use std::{cell::LazyCell, collections::HashSet, rc::Rc};
+
+use tidegate_control_access::encode;
+use tidegate_model::gateway::{Exemption, Match, Route, host_key, host_keys};
+
+use crate::{
+    consents::Consents,
+    index::{RouteEntry, RoutingIndex},
+    protection::is_denied,
+    routes_by_host::hosts,
+    seniority::covers,
+};
+
+/// The pairs of matches on hosts that are compared for one route, those that overlap, and the size of the result. Further
+/// requests stay reserved.
+const PAIRS_MAX: usize = 1_000_000;
+const OVERLAPS_MAX: usize = 10_000;
+const BYTES_MAX: usize = 256 * 1024;
+
+/// Returns the exemptions of the bound rules of a stored route or reservation.
+pub(crate) fn find(
+    index: &RoutingIndex,
+    consents: &Consents,
+    entry: &RouteEntry,
+) -> Vec<Exemption> {
+    let (own, mut found) = (entry.bound(), Vec::new());
+    let Some(tag) = index.tags.get(&entry.object.route.tag) else {
+        return found;
+    };
+    let denials = tag.requirements(entry).denials(own, consents, None);
+    let others = denials.routes.iter().filter_map(|id| index.route(id));
+    let bound = LazyCell::new(|| {
+        let all = own.hosted_matches().take(OVERLAPS_MAX);
+        Vec::from_iter(all.filter(|it| own.object.api_of(it.rule).is_some()))
+    });
+    let earlier = others.flat_map(|it| {
+        it.bound()
+            .hosted_matches()
+            .map(|one| (it.bound(), Rc::new(one)))
+    });
+    let pairs = earlier
+        .flat_map(|(other, theirs)| {
+            bound
+                .iter()
+                .map(move |ours| (ours, other, Rc::clone(&theirs)))
+        })
+        .take(PAIRS_MAX)
+        .filter(|(ours, _, theirs)| ours.may_intersect(theirs));
+    let (mut seen, mut bytes) = (HashSet::new(), 0);
+    for (ours, other, theirs) in pairs.take(OVERLAPS_MAX) {
+        if !is_denied((own, &ours.part()), (other, &theirs.part()), consents) {
+            continue;
+        }
+        let exemption = Exemption {
+            reserved: ours.condition.clone(),
+            gateway: theirs.gateway.to_owned(),
+            host: host_key(theirs.host).to_owned(),
+            earlier: theirs.condition.clone(),
+            namespace: theirs
+                .rule
+                .api
+                .is_none()
+                .then(|| other.object.route.namespace.clone()),
+        };
+        if seen.insert(exemption.clone()) {
+            bytes += encode(&exemption).len();
+            if bytes > BYTES_MAX {
+                break;
+            }
+            found.push(exemption);
+        }
+    }
+    found
+}
+
+/// Whether earlier rules protect all requests of a match of `route`.
+pub(crate) fn is_exempt(exemptions: &[Exemption], route: &Route, one: &Match) -> bool {
+    let whole =
+        Vec::from_iter(exemptions.iter().filter(|it| {
+            it.namespace.is_none() && it.reserved == *one && covers(&it.earlier, &[one])
+        }));
+    !whole.is_empty()
+        && hosts(route).into_iter().all(|(gateway, host)| {
+            host_keys(host_key(host)).any(|key| {
+                whole
+                    .iter()
+                    .any(|it| it.gateway == gateway && it.host == key)
+            })
+        })
+}
