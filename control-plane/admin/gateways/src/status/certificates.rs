@@ -1,6 +1,6 @@
 //! Finds the gateways with expired certificates, for `doctor`.
 
-use tidegate_control_admin_core::{AdminError, paging};
+use tidegate_control_admin_core::AdminError;
 use tidegate_state::{StateReader, derived::DerivedIndex as _, query};
 
 use crate::index::RoutingIndex;
@@ -10,12 +10,9 @@ pub fn gateways_with_expired_certificates(
     state: &dyn StateReader,
     now_ms: u64,
 ) -> Result<Vec<String>, AdminError> {
-    let (mut environments, mut found) = (Vec::new(), Vec::new());
-    paging::for_each(
-        |after| query::environments(state, after, query::PAGE_MAX),
-        |stored| environments.push(stored.value.id),
-    )?;
-    for environment in &environments {
+    let mut found = Vec::new();
+    for stored in query::environments(state, None, query::PAGE_MAX)?.items {
+        let environment = &stored.value.id;
         let index = RoutingIndex::of(state, environment)?;
         for (name, gateway) in index.tags.values().flat_map(|it| &it.gateways) {
             let served = gateway
