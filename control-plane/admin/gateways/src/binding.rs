@@ -251,7 +251,7 @@ impl<'a> BoundRoute<'a> {
                 if !protected
                     .exemptions
                     .iter()
-                    .any(|it| one.has(it, &self.object.route.namespace))
+                    .any(|it| one.is_exempted_by(it, &self.object.route.namespace))
                 {
                     let (rule, (_, mut part)) = (one.position, one.part());
                     part.route.rank.clone_from(&self.object.route.rank);

@@ -1,6 +1,6 @@
 //! Finds the requests that a reservation must leave to earlier rules, because it lacks a consent for them.
 
-use std::{cell::LazyCell, collections::HashSet, rc::Rc};
+use std::collections::HashSet;
 
 use tidegate_control_access::encode;
 use tidegate_model::gateway::{Exemption, Match, Route, host_key, host_keys};
@@ -13,66 +13,61 @@ use crate::{
     seniority::covers,
 };
 
-/// The pairs of matches on hosts that are compared for one route, those that overlap, and the size of the result. Further
-/// requests stay reserved.
+/// The pairs of matches on hosts that are compared for one route, those that overlap, and the size of the result.
 const PAIRS_MAX: usize = 1_000_000;
 const OVERLAPS_MAX: usize = 10_000;
 const BYTES_MAX: usize = 256 * 1024;
 
-/// Returns the exemptions of the bound rules of a stored route or reservation.
+/// Returns the exemptions of the bound rules of a stored route or reservation; `None` if they exceed a limit.
 pub(crate) fn find(
     index: &RoutingIndex,
     consents: &Consents,
     entry: &RouteEntry,
-) -> Vec<Exemption> {
+) -> Option<Vec<Exemption>> {
     let (own, mut found) = (entry.bound(), Vec::new());
     let Some(tag) = index.tags.get(&entry.object.route.tag) else {
-        return found;
+        return Some(found);
     };
     let denials = tag.requirements(entry).denials(own, consents, None);
     let others = denials.routes.iter().filter_map(|id| index.route(id));
-    let bound = LazyCell::new(|| {
-        let all = own.hosted_matches().take(OVERLAPS_MAX);
-        Vec::from_iter(all.filter(|it| own.object.api_of(it.rule).is_some()))
-    });
-    let earlier = others.flat_map(|it| {
-        it.bound()
-            .hosted_matches()
-            .map(|one| (it.bound(), Rc::new(one)))
-    });
-    let pairs = earlier
-        .flat_map(|(other, theirs)| {
-            bound
-                .iter()
-                .map(move |ours| (ours, other, Rc::clone(&theirs)))
-        })
-        .take(PAIRS_MAX)
-        .filter(|(ours, _, theirs)| ours.may_intersect(theirs));
-    let (mut seen, mut bytes) = (HashSet::new(), 0);
-    for (ours, other, theirs) in pairs.take(OVERLAPS_MAX) {
-        if !is_denied((own, &ours.part()), (other, &theirs.part()), consents) {
-            continue;
-        }
-        let exemption = Exemption {
-            reserved: ours.condition.clone(),
-            gateway: theirs.gateway.to_owned(),
-            host: host_key(theirs.host).to_owned(),
-            earlier: theirs.condition.clone(),
-            namespace: theirs
-                .rule
-                .api
-                .is_none()
-                .then(|| other.object.route.namespace.clone()),
-        };
-        if seen.insert(exemption.clone()) {
-            bytes += encode(&exemption).len();
-            if bytes > BYTES_MAX {
-                break;
+    if denials.routes.is_empty() {
+        return Some(found);
+    }
+    let bound = own
+        .hosted_matches()
+        .filter(|it| own.object.api_of(it.rule).is_some());
+    let bound = Vec::from_iter(bound.take(OVERLAPS_MAX + 1));
+    if bound.len() > OVERLAPS_MAX {
+        return None;
+    }
+    let earlier = others.flat_map(|it| it.bound().hosted_matches().map(|one| (it.bound(), one)));
+    let (mut pairs_left, mut overlaps_left, mut bytes_left) = (PAIRS_MAX, OVERLAPS_MAX, BYTES_MAX);
+    let mut seen = HashSet::new();
+    for (other, theirs) in earlier {
+        pairs_left = pairs_left.checked_sub(bound.len())?;
+        for ours in bound.iter().filter(|it| it.may_intersect(&theirs)) {
+            overlaps_left = overlaps_left.checked_sub(1)?;
+            if !is_denied((own, &ours.part()), (other, &theirs.part()), consents) {
+                continue;
             }
-            found.push(exemption);
+            let exemption = Exemption {
+                reserved: ours.condition.clone(),
+                gateway: theirs.gateway.to_owned(),
+                host: host_key(theirs.host).to_owned(),
+                earlier: theirs.condition.clone(),
+                namespace: theirs
+                    .rule
+                    .api
+                    .is_none()
+                    .then(|| other.object.route.namespace.clone()),
+            };
+            if seen.insert(exemption.clone()) {
+                bytes_left = bytes_left.checked_sub(encode(&exemption).len())?;
+                found.push(exemption);
+            }
         }
     }
-    found
+    Some(found)
 }
 
 /// Whether earlier rules protect all requests of a match of `route`.

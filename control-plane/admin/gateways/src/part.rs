@@ -53,7 +53,7 @@ impl HostedMatch<'_> {
     }
 
     /// Whether it is the earlier match of an exemption, as a match of `namespace`.
-    pub(crate) fn has(&self, exemption: &Exemption, namespace: &str) -> bool {
+    pub(crate) fn is_exempted_by(&self, exemption: &Exemption, namespace: &str) -> bool {
         exemption
             .namespace
             .as_deref()

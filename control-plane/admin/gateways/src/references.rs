@@ -100,7 +100,7 @@ impl<'a> Resolver<'a> {
     }
 
     /// Returns the positions of the rules of a stored route that should be suspended.
-    fn denied_rules(self, entry: &RouteEntry) -> BTreeSet<usize> {
+    pub(crate) fn denied_rules(self, entry: &RouteEntry) -> BTreeSet<usize> {
         let tag = self.index.tags.get(&entry.object.route.tag);
         tag.map(|it| {
             it.requirements(entry)
@@ -171,9 +171,8 @@ impl<'a> Resolver<'a> {
         !entry.has_expired(self.now_ms)
             && expected == entry.object.apis.get(&reference.name)
             && match is_reserved {
-                true => {
-                    entry.object.exemptions == exemptions::find(self.index, self.consents, entry)
-                }
+                true => exemptions::find(self.index, self.consents, entry)
+                    .is_some_and(|it| it == entry.object.exemptions),
                 false => suspended.map(|it| it.0).eq(self.denied_rules(entry)),
             }
     }

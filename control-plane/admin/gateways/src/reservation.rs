@@ -44,7 +44,14 @@ pub(crate) fn remainder(
     object
         .apis
         .retain(|_, api| resolver.consents.is_deployed(api));
-    object.exemptions = exemptions::find(resolver.index, resolver.consents, entry);
+    let exemptions = exemptions::find(resolver.index, resolver.consents, entry);
+    if exemptions.is_none() {
+        // With only some of its exemptions, a large rule would block the earlier rules of other namespaces.
+        for rule in resolver.denied_rules(entry) {
+            object.route.rules[rule].suspended = true;
+        }
+    }
+    object.exemptions = exemptions.unwrap_or_default();
     retain(&mut object, &mut binding, |object, rule, one| {
         object.api_of(rule).is_some() && !is_exempt(&object.exemptions, &object.route, one)
     });

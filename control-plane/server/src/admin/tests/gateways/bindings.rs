@@ -149,9 +149,15 @@ fn a_suspended_rule_blocks_no_request_of_a_large_earlier_route() {
         document["spec"]["rules"][0]["matches"] = matches.collect();
         document
     };
-    let mut cluster = sharing(&[large(route("a", "/", None), "/x"), large(own("b", "/"), "")]);
-    allow(&mut cluster, "b", "b");
-    assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ProtectedRequests"]);
+    let mut beyond_limits = large(own("b", "/"), "");
+    let matches = (0..60).map(|it| json!({"headers": [{"name": format!("h{it}"), "value": "v"}]}));
+    beyond_limits["spec"]["rules"][0]["matches"] = matches.collect();
+    for later in [large(own("b", "/"), ""), beyond_limits] {
+        let mut cluster = sharing(&[large(route("a", "/", None), "/x"), later]);
+        allow(&mut cluster, "b", "b");
+        settle(&mut cluster);
+        assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ProtectedRequests"]);
+    }
 }
 
 #[test]
