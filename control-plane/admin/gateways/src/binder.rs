@@ -109,7 +109,7 @@ impl<'a> Binder<'a> {
             }
             // A suspended rule is the latest of all, so only its reservation shows that it can serve again.
             if let Some(origin) = stored::edited_route(id)
-                && !entry.object.exemptions.is_empty()
+                && entry.binding.denials_hash.is_some()
                 && !self.written.contains_key(origin)
                 && let Some(document) = ROUTES.get(state, environment, origin)?
             {
@@ -117,7 +117,8 @@ impl<'a> Binder<'a> {
                 documents.push(document.value);
             }
             bytes += stored::object_bytes(state, &entry.version.object_hash)?.len();
-            bytes += encode(&entry.binding.inherited).len();
+            // A reservation has these in its object too.
+            bytes += 2 * encode(&entry.binding.inherited).len();
             if bytes > BYTES_PER_WRITE {
                 break;
             }
@@ -224,10 +225,16 @@ impl<'a> Binder<'a> {
     /// Returns the write, which conflicts with any other that changes routes of the same tags.
     pub(crate) fn finish(self) -> PreparedWrite {
         let (environment, mut write) = (self.resolver.environment, self.write);
-        for (id, written) in &self.written {
-            let Some((object, binding)) = written else {
+        for (id, written) in self.written {
+            let Some((mut object, binding)) = written else {
                 continue;
             };
+            let (id, binding) = (id.as_str(), &binding);
+            object.sequence = BoundRoute {
+                object: &object,
+                binding,
+            }
+            .sequence_numbers();
             let owner = (!object.reserved).then(|| ROUTES.resource_key(environment, id));
             let record = DocumentRecord {
                 owners: Vec::from_iter(owner),
@@ -236,7 +243,7 @@ impl<'a> Binder<'a> {
             write.ops.push(ROUTE_LOCKS.put_op(environment, record));
             write
                 .ops
-                .push(publish_op(environment, ROUTES.kind, id, object).into());
+                .push(publish_op(environment, ROUTES.kind, id, &object).into());
         }
         for tag in &self.locked {
             write

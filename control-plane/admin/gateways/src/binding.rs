@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use serde::{Deserialize, Serialize};
 use tidegate_model::gateway::{
-    Match, Overlap, Route, RouteObject, Rule, host_key, host_keys, overlaps,
+    HostNumbers, Match, Route, RouteObject, Rule, SequenceNumbers, host_key, host_keys,
 };
 use tidegate_state::ApiId;
 
 use crate::{
-    part::{HostedMatch, Part},
+    part::Part,
     routes_by_host::hosts,
     seniority::{HostedRule, Seniority},
 };
@@ -35,6 +35,8 @@ pub(crate) struct Binding {
     pub inherited: Vec<Seniority>,
     /// When a reservation ends; `None` while its route waits for an API.
     pub reserved_until_ms: Option<u64>,
+    /// A hash of the reasons for which a reservation lacks consents. When they change, a suspended rule may serve again.
+    pub denials_hash: Option<u64>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -66,6 +68,15 @@ pub(crate) struct Numbers {
 pub(crate) struct BoundRoute<'a> {
     pub object: &'a RouteObject,
     pub binding: &'a Binding,
+}
+
+/// One match of a rule, with its sequence number.
+pub(crate) struct NumberedMatch<'a> {
+    pub rule: &'a Rule,
+    /// That of the rule in its route.
+    position: usize,
+    pub condition: Match,
+    pub number: u64,
 }
 
 impl Binding {
@@ -170,7 +181,7 @@ impl<'a> BoundRoute<'a> {
         seniority
     }
 
-    fn hosts(self) -> impl Iterator<Item = ((&'a str, Option<&'a str>), u64)> {
+    pub(crate) fn hosts(self) -> impl Iterator<Item = ((&'a str, Option<&'a str>), u64)> {
         let numbers = self.binding.hosts.iter().copied();
         hosts(&self.object.route).into_iter().zip(numbers)
     }
@@ -223,45 +234,47 @@ impl<'a> BoundRoute<'a> {
         parts
     }
 
-    /// Returns each of its matches on each of its hosts.
-    pub(crate) fn hosted_matches(self) -> impl Iterator<Item = HostedMatch<'a>> {
+    pub(crate) fn numbered_matches(self) -> impl Iterator<Item = NumberedMatch<'a>> {
         let rules = self.object.route.rules.iter().enumerate();
         rules.flat_map(move |(position, rule)| {
             let matches = self.matches(position, rule).into_iter();
-            matches.flat_map(move |(condition, number)| {
-                self.hosts()
-                    .map(move |((gateway, host), host_number)| HostedMatch {
-                        gateway,
-                        host,
-                        rule,
-                        position,
-                        condition: condition.clone(),
-                        number: number.max(host_number),
-                    })
+            matches.map(move |(condition, number)| NumberedMatch {
+                rule,
+                position,
+                condition,
+                number,
             })
         })
     }
 
-    /// Returns its rules that may win requests which `protected` keeps.
-    pub(crate) fn preceding(self, protected: &RouteObject) -> Vec<Overlap> {
-        let mut found = overlaps(&self.object.route, &protected.route);
-        if !found.is_empty() && !protected.exemptions.is_empty() {
-            found.clear();
-            for one in self.hosted_matches() {
-                if !protected
-                    .exemptions
-                    .iter()
-                    .any(|it| one.is_exempted_by(it, &self.object.route.namespace))
-                {
-                    let (rule, (_, mut part)) = (one.position, one.part());
-                    part.route.rank.clone_from(&self.object.route.rank);
-                    let own = overlaps(&part.route, &protected.route).into_iter();
-                    found.extend(own.map(|it| Overlap { rule, ..it }));
-                }
-            }
+    /// Returns one of its matches on all its hosts.
+    pub(crate) fn part_of(self, one: &NumberedMatch<'_>) -> Part {
+        let mut part = self.hosts_part(|_| true);
+        part.add_rule(one.position, one.rule, vec![one.condition.clone()]);
+        part
+    }
+
+    pub(crate) fn host_numbers(self) -> HostNumbers {
+        let mut numbers = HostNumbers::new();
+        for ((gateway, host), number) in self.hosts() {
+            let known = numbers.entry(gateway.to_owned()).or_default();
+            known.insert(host_key(host).to_owned(), number);
         }
-        found.retain(|it| it.precedes);
-        found
+        numbers
+    }
+
+    /// Returns the numbers that edges need.
+    pub(crate) fn sequence_numbers(self) -> SequenceNumbers {
+        let inherited = self
+            .binding
+            .inherited
+            .iter()
+            .filter(|_| self.object.reserved);
+        SequenceNumbers {
+            hosts: self.host_numbers(),
+            matches: self.binding.matches.clone(),
+            inherited: inherited.map(Seniority::numbers).collect(),
+        }
     }
 
     /// Whether a rule has requests from before `number`.
@@ -270,11 +283,16 @@ impl<'a> BoundRoute<'a> {
         has_older(&self.binding.hosts) && self.binding.matches.get(rule).is_some_and(has_older)
     }
 
-    fn part(self, has_host: impl Fn(u64) -> bool, has_match: impl Fn(u64) -> bool) -> Part {
+    fn hosts_part(self, has_host: impl Fn(u64) -> bool) -> Part {
         let mut part = Part::default();
         for ((gateway, host), _) in self.hosts().filter(|it| has_host(it.1)) {
             part.add_host(gateway, host);
         }
+        part
+    }
+
+    fn part(self, has_host: impl Fn(u64) -> bool, has_match: impl Fn(u64) -> bool) -> Part {
+        let mut part = self.hosts_part(has_host);
         for (index, rule) in self.object.route.rules.iter().enumerate() {
             let selected = self
                 .matches(index, rule)

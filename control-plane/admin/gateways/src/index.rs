@@ -8,7 +8,9 @@ use std::{
 use bytes::Bytes;
 use tidegate_control_access::decode;
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::gateway::{Gateway, PathMatch, Route, RouteObject, Rule, Target, overlaps};
+use tidegate_model::gateway::{
+    Gateway, PathMatch, Route, RouteObject, Rule, SequenceNumbers, Target, overlaps,
+};
 use tidegate_state::{
     ApiId, Collection as _, Documents, EnvironmentId, StateReader,
     derived::{DerivedIndex, InvertedIndex, Source},
@@ -18,7 +20,7 @@ use tidegate_state::{
 use crate::{
     binding::{Binding, BoundRoute, LAST, ListenerHost},
     gateway_summary::GatewaySummary,
-    protection::Requirements,
+    protection::{Requirements, preceding},
     routes_by_host::RoutesByHost,
     routes_by_path::RoutesByPath,
     stored::{GATEWAYS, ROUTE_LOCKS, ROUTES, object, tag_of},
@@ -78,7 +80,7 @@ pub(crate) fn listeners(gateway: Gateway) -> Listeners {
 #[derive(Clone)]
 pub(crate) struct RouteEntry {
     pub version: Version,
-    /// Its rules are [summaries](summarize).
+    /// Its rules are [summaries](summarize), and its sequence numbers are in `binding`.
     pub object: Arc<RouteObject>,
     pub binding: Arc<Binding>,
     /// Both are computed on first use, and dropped when a rival that overlaps this route changes.
@@ -245,8 +247,8 @@ impl TagIndex {
     pub(crate) fn conflicts<'a>(&self, entry: &'a RouteEntry) -> &'a BTreeSet<Conflict> {
         entry.conflicts.get_or_init(|| {
             let (route, mut conflicts) = (&entry.object.route, BTreeSet::new());
-            for (_, BoundRoute { object: other, .. }) in self.rivals(route) {
-                let found = entry.bound().preceding(other).into_iter();
+            for (_, rival) in self.rivals(route) {
+                let (other, found) = (rival.object, preceding(entry.bound(), rival).into_iter());
                 conflicts.extend(found.map(|it| Conflict {
                     rule: it.rule,
                     protected_namespace: other.route.namespace.clone(),
@@ -290,6 +292,7 @@ impl RouteEntry {
         };
         let mut published: RouteObject = object(state, &version.object_hash)?;
         published.route.rules = published.route.rules.iter().map(summarize).collect();
+        published.sequence = SequenceNumbers::default();
         Ok(Self {
             version,
             object: Arc::new(published),

@@ -17,7 +17,6 @@ mod api_routes;
 mod binder;
 mod binding;
 mod consents;
-mod exemptions;
 mod gateway_summary;
 mod impact;
 mod index;
@@ -39,6 +38,7 @@ mod served_hosts;
 mod service;
 mod status;
 mod stored;
+mod superseded;
 mod view;
 
 pub use self::{

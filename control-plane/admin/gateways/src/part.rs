@@ -1,6 +1,6 @@
 //! The pieces in which routes are compared, because their hosts and matches differ in age.
 
-use tidegate_model::gateway::{Exemption, Match, Parent, Route, Rule, host_intersection, host_key};
+use tidegate_model::gateway::{Match, Parent, Route, Rule};
 
 /// Some hosts and matches of a route. It has no rank, because an edit can change that without becoming new.
 #[derive(Default)]
@@ -27,47 +27,5 @@ impl Part {
             matches,
             ..Rule::default()
         });
-    }
-}
-
-/// One match of a rule on one host.
-pub(crate) struct HostedMatch<'a> {
-    pub gateway: &'a str,
-    pub host: Option<&'a str>,
-    pub rule: &'a Rule,
-    /// That of the rule in its route.
-    pub position: usize,
-    pub condition: Match,
-    /// Its sequence number.
-    pub number: u64,
-}
-
-impl HostedMatch<'_> {
-    pub(crate) fn may_intersect(&self, other: &Self) -> bool {
-        self.gateway == other.gateway
-            && self
-                .host
-                .zip(other.host)
-                .is_none_or(|(one, other)| host_intersection(one, other).is_some())
-            && self.condition.may_intersect(&other.condition)
-    }
-
-    /// Whether it is the earlier match of an exemption, as a match of `namespace`.
-    pub(crate) fn is_exempted_by(&self, exemption: &Exemption, namespace: &str) -> bool {
-        exemption
-            .namespace
-            .as_deref()
-            .is_none_or(|it| it == namespace)
-            && exemption.gateway == self.gateway
-            && exemption.host == host_key(self.host)
-            && exemption.earlier == self.condition
-    }
-
-    /// Returns it as a part with its number.
-    pub(crate) fn part(&self) -> (u64, Part) {
-        let mut part = Part::default();
-        part.add_host(self.gateway, self.host);
-        part.add_rule(self.position, self.rule, vec![self.condition.clone()]);
-        (self.number, part)
     }
 }

@@ -5,9 +5,10 @@
 use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
+    hash::{DefaultHasher, Hash as _, Hasher as _},
 };
 
-use tidegate_model::gateway::{Route, overlaps};
+use tidegate_model::gateway::{Overlap, Route, overlaps};
 use tidegate_state::ApiId;
 
 use crate::{
@@ -48,6 +49,28 @@ pub(crate) struct Denials {
     pub new: BTreeMap<usize, (String, String)>,
     /// The IDs of all routes that cause them.
     pub routes: BTreeSet<String>,
+    /// The APIs of both rules, and the other namespace, for each missing consent.
+    consents: BTreeSet<(ApiId, Option<ApiId>, String)>,
+}
+
+impl Denials {
+    /// Returns a hash of the missing consents and of the requests of the other routes; `None` if nothing is denied.
+    ///
+    /// Another release may compute another hash, which only publishes a reservation again.
+    pub(crate) fn hash<'a>(&self, route: impl Fn(&str) -> Option<BoundRoute<'a>>) -> Option<u64> {
+        let mut hasher = DefaultHasher::new();
+        (&self.consents, &self.routes).hash(&mut hasher);
+        for BoundRoute { object, binding } in self.routes.iter().filter_map(|id| route(id)) {
+            binding.hosts.hash(&mut hasher);
+            for (rule, numbers) in object.route.rules.iter().zip(&binding.matches) {
+                // The others get new numbers whenever their route is published.
+                if rule.api.is_none() || object.api_of(rule).is_some() {
+                    numbers.hash(&mut hasher);
+                }
+            }
+        }
+        (!self.routes.is_empty()).then(|| hasher.finish())
+    }
 }
 
 impl Requirements {
@@ -98,6 +121,11 @@ impl Requirements {
                 denials
                     .rules
                     .insert(rule, requirement.other_namespace.clone());
+                denials.consents.insert((
+                    requirement.api.clone(),
+                    requirement.other_api.clone(),
+                    requirement.other_namespace.clone(),
+                ));
                 denials.routes.extend(others.iter().cloned());
                 if let Some(other) = others.first().filter(|_| requirement.is_new) {
                     denials.new.entry(rule).or_insert((other.clone(), reason));
@@ -116,6 +144,45 @@ impl Requirements {
                 .keys()
                 .any(|it| !it.is_new && it.rule == new.rule && it.other_api == new.other_api)
     }
+}
+
+/// Returns the rules of `own` that may win requests which `other` keeps.
+pub(crate) fn preceding(own: BoundRoute<'_>, other: BoundRoute<'_>) -> Vec<Overlap> {
+    let mut found = overlaps(&own.object.route, &other.object.route);
+    found.retain(|it| it.precedes);
+    if found.is_empty() || !other.object.reserved {
+        return found;
+    }
+    // A reservation keeps nothing from a rule with precedence that is bound, or is plain and earlier.
+    let (other_parts, mut held_back) = (other.parts(), BTreeSet::new());
+    for (number, ours) in own.parts() {
+        for (other_number, theirs) in &other_parts {
+            for overlap in overlaps(&ours.route, &theirs.route)
+                .into_iter()
+                .filter(|it| it.precedes)
+            {
+                let rule = &ours.route.rules[overlap.rule];
+                let reserved = (&theirs.route, &theirs.route.rules[overlap.protected_rule]);
+                let is_exempt = match rule.api {
+                    Some(_) => own.object.api_of(rule).is_some(),
+                    None => {
+                        number
+                            < other
+                                .binding
+                                .since(*other_number, reserved, (&ours.route, rule))
+                    }
+                };
+                if !is_exempt {
+                    held_back.insert((
+                        ours.positions[overlap.rule],
+                        theirs.positions[overlap.protected_rule],
+                    ));
+                }
+            }
+        }
+    }
+    found.retain(|it| held_back.contains(&(it.rule, it.protected_rule)));
+    found
 }
 
 /// A route, and one of its parts with its number.

@@ -9,8 +9,8 @@ use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 use crate::{
     binding::{Binding, ListenerHost},
     consents::Consents,
-    exemptions,
     index::{Listeners, Reference, RouteEntry, RoutingIndex},
+    protection::Denials,
     stored::{edited_route, tag_of},
 };
 
@@ -99,17 +99,19 @@ impl<'a> Resolver<'a> {
             .is_some()
     }
 
-    /// Returns the positions of the rules of a stored route that should be suspended.
-    pub(crate) fn denied_rules(self, entry: &RouteEntry) -> BTreeSet<usize> {
+    /// Returns the rules of a stored route that lack a consent.
+    pub(crate) fn denials(self, entry: &RouteEntry) -> Denials {
         let tag = self.index.tags.get(&entry.object.route.tag);
         tag.map(|it| {
             it.requirements(entry)
                 .denials(entry.bound(), self.consents, None)
-                .rules
-                .into_keys()
-                .collect::<BTreeSet<usize>>()
         })
         .unwrap_or_default()
+    }
+
+    /// Returns the value for [`Binding::denials_hash`].
+    pub(crate) fn hash(self, denials: &Denials) -> Option<u64> {
+        denials.hash(|id| self.index.route(id).map(RouteEntry::bound))
     }
 
     /// Returns the routes that have the former host of a listener.
@@ -171,9 +173,10 @@ impl<'a> Resolver<'a> {
         !entry.has_expired(self.now_ms)
             && expected == entry.object.apis.get(&reference.name)
             && match is_reserved {
-                true => exemptions::find(self.index, self.consents, entry)
-                    .is_some_and(|it| it == entry.object.exemptions),
-                false => suspended.map(|it| it.0).eq(self.denied_rules(entry)),
+                true => self.hash(&self.denials(entry)) == entry.binding.denials_hash,
+                false => suspended
+                    .map(|it| it.0)
+                    .eq(self.denials(entry).rules.into_keys()),
             }
     }
 }

@@ -6,10 +6,11 @@ use tidegate_model::gateway::{Match, Parent, Route, RouteObject, Rule};
 
 use crate::{
     binding::Binding,
-    exemptions::{self, is_exempt},
     index::{RouteEntry, RoutingIndex},
     references::{Resolver, awaits},
+    routes_by_host::hosts,
     stored::{EDIT_SEPARATOR, edited_route, tag_of},
+    superseded,
 };
 
 const RESERVATION_MS: u64 = 60 * 60 * 1000;
@@ -44,16 +45,14 @@ pub(crate) fn remainder(
     object
         .apis
         .retain(|_, api| resolver.consents.is_deployed(api));
-    let exemptions = exemptions::find(resolver.index, resolver.consents, entry);
-    if exemptions.is_none() {
-        // With only some of its exemptions, a large rule would block the earlier rules of other namespaces.
-        for rule in resolver.denied_rules(entry) {
-            object.route.rules[rule].suspended = true;
-        }
-    }
-    object.exemptions = exemptions.unwrap_or_default();
+    let (tag, denials) = (
+        resolver.index.tags.get(&object.route.tag)?,
+        resolver.denials(entry),
+    );
+    binding.denials_hash = resolver.hash(&denials);
+    let superseded = superseded::find(tag, resolver.consents, entry.bound(), &denials);
     retain(&mut object, &mut binding, |object, rule, one| {
-        object.api_of(rule).is_some() && !is_exempt(&object.exemptions, &object.route, one)
+        object.api_of(rule).is_some() && !superseded.contains(one)
     });
     binding
         .apis
@@ -80,6 +79,9 @@ pub(crate) fn dropped(
     if object.route.parents.is_empty() {
         return None;
     }
+    let remaining = hosts(&object.route);
+    let numbers = entry.bound().hosts().filter(|it| remaining.contains(&it.0));
+    binding.hosts = numbers.map(|it| it.1).collect();
     if !object
         .route
         .parents
@@ -99,7 +101,7 @@ pub(crate) fn dropped(
     (!object.route.rules.is_empty()).then_some((object, binding))
 }
 
-/// Keeps the selected matches, with their rules, numbers and exemptions.
+/// Keeps the selected matches, with their rules and numbers.
 fn retain(
     object: &mut RouteObject,
     binding: &mut Binding,
@@ -120,10 +122,6 @@ fn retain(
             binding.matches.push(numbers);
         }
     }
-    let rules = &object.route.rules;
-    object
-        .exemptions
-        .retain(|it| rules.iter().any(|rule| rule.matches.contains(&it.reserved)));
 }
 
 /// Whether a parent has had every host only because it was stored before its listener.

@@ -7,7 +7,9 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 use tidegate_control_access::encode;
-use tidegate_model::gateway::{Match, PathMatch, Route, Rule, ValueMatch, host_key, host_keys};
+use tidegate_model::gateway::{
+    InheritedNumbers, Match, PathMatch, Route, Rule, ValueMatch, host_key, host_keys,
+};
 
 use crate::routes_by_host::hosts;
 
@@ -44,6 +46,22 @@ impl Seniority {
     pub(crate) fn add_match(&mut self, origin: Match, number: u64) {
         self.matches
             .push((origin.clone(), Since { number, origin }));
+    }
+
+    /// Returns it for edges.
+    pub(crate) fn numbers(&self) -> InheritedNumbers {
+        let hosts = self.hosts.iter().map(|(gateway, known)| {
+            let numbers = known.iter().map(|(key, since)| (key.clone(), since.number));
+            (gateway.clone(), numbers.collect())
+        });
+        let matches = self
+            .matches
+            .iter()
+            .map(|(one, since)| (one.clone(), since.number));
+        InheritedNumbers {
+            hosts: hosts.collect(),
+            matches: matches.collect(),
+        }
     }
 
     /// Returns the parts of `sources` that make some of these requests older.

@@ -42,23 +42,35 @@ impl HostIndex {
         path: &str,
         accepted: impl Fn(&Candidate) -> bool,
     ) -> Option<&Candidate> {
-        let best = |kind: PathKind, path: &str| {
-            let start = self
-                .0
-                .partition_point(|it| it.matcher.path.key() < (kind, path));
-            let rest = self.0[start..].iter().map(Arc::as_ref);
-            rest.take_while(|it| it.matcher.path.key() == (kind, path))
-                .find(|&it| accepted(it))
-        };
+        let best = |kind: PathKind, path: &str| self.with_key(kind, path).find(|&it| accepted(it));
         best(PathKind::Exact, path).or_else(|| {
-            let mut ends =
-                iter::once(path.len()).chain(memchr::memrchr_iter(b'/', path.as_bytes()));
-            let prefix = ends.find_map(|end| best(PathKind::Prefix, &path[..end]));
+            let prefix = prefixes(path).find_map(|it| best(PathKind::Prefix, it));
             // The pattern of a gRPC match ranks among the prefixes.
             let found = best(PathKind::Regex, "").into_iter().chain(prefix);
             found.min_by(|one, other| best_first(one, other))
         })
     }
+
+    /// Returns every candidate for a folded `path`.
+    pub(super) fn all(&self, path: &str) -> impl Iterator<Item = &Candidate> {
+        let keys = prefixes(path).map(|it| (PathKind::Prefix, it));
+        keys.chain([(PathKind::Exact, path), (PathKind::Regex, "")])
+            .flat_map(|(kind, path)| self.with_key(kind, path))
+    }
+
+    fn with_key(&self, kind: PathKind, path: &str) -> impl Iterator<Item = &Candidate> {
+        let start = self
+            .0
+            .partition_point(|it| it.matcher.path.key() < (kind, path));
+        let rest = self.0[start..].iter().map(Arc::as_ref);
+        rest.take_while(move |it| it.matcher.path.key() == (kind, path))
+    }
+}
+
+/// Returns a path and its leading segments, the longest first.
+fn prefixes(path: &str) -> impl Iterator<Item = &str> {
+    let ends = iter::once(path.len()).chain(memchr::memrchr_iter(b'/', path.as_bytes()));
+    ends.map(|end| &path[..end])
 }
 
 fn compare(one: &Candidate, other: &Candidate) -> Ordering {

@@ -124,6 +124,11 @@ impl Matcher {
             }
     }
 
+    /// Whether it accepts any reading of a request. This needs no index.
+    pub(super) fn may_accept(&self, input: &MatchInput<'_>) -> bool {
+        self.path.has_key_of(&input.path) && self.accepts(input, Comparison::Lenient)
+    }
+
     /// Whether their paths or methods keep them from sharing a request. One that overrides its method has two.
     pub(super) fn excludes(&self, other: &Self, input: &MatchInput<'_>) -> bool {
         let methods = self.method().zip(other.method());

@@ -1,5 +1,6 @@
 //! Gateways with their Routes: Gateway, port, listener, host, and then the matches of that host by path.
 
+mod consent;
 mod exemption;
 mod gateway;
 mod groups;
@@ -11,6 +12,7 @@ mod path;
 mod path_override;
 mod port;
 mod route;
+mod sequence;
 mod set;
 
 pub(crate) use self::{

@@ -3,13 +3,15 @@
 //! A rule bound to an API is *protected*: another namespace gets none of its requests without that API's consent, however
 //! specific its match or its listener is. They stay protected when its own listener is removed, or no longer gets them.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{cell::LazyCell, collections::HashMap, sync::Arc};
 
 use ahash::RandomState;
 use tidegate_model::gateway::{Port, host_key, host_keys};
 use tidegate_policy::alternative_interpretations;
 
 use super::{
+    consent::{protects, shares_with},
+    exemption::Exemptions,
     host_index::HostIndex,
     matcher::{Comparison, MatchInput},
     method_override::method_overrides,
@@ -38,11 +40,14 @@ struct Search<'a> {
     apis: &'a CompiledSnapshot,
     /// The match that the standard selects, in a search for a protected rule that the request would bypass through it.
     selected: Option<&'a Candidate>,
+    /// Whether a reserved match leaves the request to `selected`.
+    is_exempt_from: &'a dyn Fn(&Candidate) -> bool,
 }
 
 impl Search<'_> {
     fn accepts(&self, candidate: &Candidate) -> bool {
-        if candidate.rule.route.is_reserved && !self.is_held_back_by(candidate) {
+        let is_reserved = candidate.rule.route.is_reserved;
+        if is_reserved && !self.is_held_back_by(candidate) {
             return false;
         }
         let comparison = match self.selected {
@@ -58,6 +63,7 @@ impl Search<'_> {
             Some(_) => Comparison::Strict,
         };
         candidate.matcher.accepts(self.input, comparison)
+            && !(is_reserved && (self.is_exempt_from)(candidate))
     }
 
     /// The rule of a deleted route is never selected. It only keeps its requests from other namespaces.
@@ -66,7 +72,6 @@ impl Search<'_> {
             let namespace = &it.rule.route.namespace;
             protects(&reserved.rule, self.apis)
                 && !shares_with(&reserved.rule, namespace, self.apis)
-                && !reserved.exemptions.allow(self.input, namespace)
         })
     }
 
@@ -157,6 +162,7 @@ impl CompiledPort {
             input,
             apis,
             selected: None,
+            is_exempt_from: &|_| false,
         };
         let found = match self.protected {
             0 => listener.find(search, |_| true).ok_or(Unmatched::NotFound)?,
@@ -167,6 +173,15 @@ impl CompiledPort {
 
     fn listener(&self, host: &str) -> Option<&Arc<Listener>> {
         host_keys(host).find_map(|key| self.listeners.get(key))
+    }
+
+    /// Returns the matches of all listeners whose host and path may fit a request.
+    fn candidates<'a>(&'a self, input: &'a MatchInput<'a>) -> impl Iterator<Item = &'a Candidate> {
+        let listeners = host_keys(input.host).filter_map(|key| self.listeners.get(key));
+        listeners
+            .chain([&self.detached])
+            .flat_map(|it| host_keys(input.host).filter_map(|key| it.hosts.get(key)))
+            .flat_map(|index| index.all(&input.path.folded))
     }
 
     /// Fails if a backend may read the request as one of another API, whose plans it would bypass.
@@ -180,10 +195,14 @@ impl CompiledPort {
             .ok_or(Unmatched::NotFound)?;
         let ambiguous = |it: &Candidate| Unmatched::Ambiguous(Arc::clone(it.rule.action.label()));
         let check_bypass = |input: &MatchInput<'_>| {
+            let exemptions = LazyCell::new(|| {
+                Exemptions::find(self.candidates(input), found, input, search.apis)
+            });
             let lenient = Search {
                 input,
                 apis: search.apis,
                 selected: Some(found),
+                is_exempt_from: &|reserved| exemptions.apply_to(reserved),
             };
             match self.find_permitted(listener, lenient) {
                 Some(other) if other.rule.route.is_reserved => Err(Unmatched::NotFound),
@@ -343,28 +362,4 @@ impl Listener {
             })
         })
     }
-}
-
-/// Whether a rule keeps its requests from other namespaces. It does so while its API is stopped, but not if that API denies it.
-/// A reservation lasts until the control plane removes it.
-fn protects(rule: &CompiledRule, apis: &CompiledSnapshot) -> bool {
-    matches!(rule.api, RuleApi::Named(_))
-        && (rule.route.is_reserved || consent(rule, &rule.route.namespace, apis) != Some(false))
-}
-
-/// Whether `namespace` may take requests of a protected rule.
-fn shares_with(rule: &CompiledRule, namespace: &str, apis: &CompiledSnapshot) -> bool {
-    *rule.route.namespace == *namespace || consent(rule, namespace, apis) == Some(true)
-}
-
-/// Whether the API that a rule names consents to `namespace`; `None` if this edge does not have that API.
-fn consent(rule: &CompiledRule, namespace: &str, apis: &CompiledSnapshot) -> Option<bool> {
-    let RuleApi::Named(id) = &rule.api else {
-        return None;
-    };
-    Some(
-        apis.find(id.as_str())?
-            .api
-            .consents_to(&rule.route.tag, namespace),
-    )
 }

@@ -10,10 +10,10 @@ use tidegate_edge_core::{
 };
 use tidegate_model::{
     ApiId,
-    gateway::{Match, Parent, PortProtocol, Precedence, Rank, RouteObject, Rule, keyless_api_id},
+    gateway::{Parent, PortProtocol, Precedence, Rank, RouteObject, Rule, keyless_api_id},
 };
 
-use super::{exemption::Exemptions, matcher::Matcher};
+use super::{matcher::Matcher, sequence::Sequence};
 use crate::compile::rule::{RuleAction, RuleContext, Upstreams};
 
 /// What the rules of a Route share.
@@ -40,6 +40,7 @@ pub(crate) enum RuleApi {
 #[derive(Debug)]
 pub(crate) struct CompiledRule {
     pub(crate) route: Arc<RouteInfo>,
+    pub(super) sequence: Arc<Sequence>,
     pub(crate) api: RuleApi,
     pub(crate) action: RuleAction,
     /// Whether it sends clients to the same URL with HTTPS, and so takes no request from the rules of other listeners.
@@ -51,7 +52,8 @@ pub(crate) struct CompiledRule {
 pub(super) struct Candidate {
     pub(super) matcher: Matcher,
     pub(super) precedence: Precedence,
-    pub(super) exemptions: Exemptions,
+    /// Its sequence number.
+    pub(super) number: u64,
     /// Among all matches of its Route.
     pub(super) position: usize,
     pub(super) rule: Arc<CompiledRule>,
@@ -143,6 +145,7 @@ impl Attachment {
             let rule = &mut Arc::make_mut(candidate).rule;
             *rule = Arc::new(CompiledRule {
                 route: Arc::clone(&rule.route),
+                sequence: Arc::clone(&rule.sequence),
                 api: rule.api.clone(),
                 action: RuleAction::failing(Arc::clone(rule.action.label()), cause),
                 only_redirects_to_https: false,
@@ -193,6 +196,7 @@ impl Compiler<'_> {
             return candidates;
         };
         let keyless = keyless_api_id(gateway_id);
+        let sequence = Arc::new(Sequence::compile(&object.sequence, gateway_id));
         for (index, rule) in object.route.rules.iter().enumerate() {
             let named = rule.api.as_ref().map(|_| object.api_of(rule));
             let name = rule.name.clone().unwrap_or_else(|| index.to_string());
@@ -203,7 +207,8 @@ impl Compiler<'_> {
                 node: ctx.node,
                 upstreams: ctx.upstreams,
             };
-            let (matchers, checked) = matchers(rule);
+            let numbers = object.sequence.matches.get(index).map(Vec::as_slice);
+            let (matchers, checked) = matchers(rule, numbers.unwrap_or_default());
             let action = checked.and_then(|()| catch_panic(|| RuleAction::compile(rule, &context)));
             let action =
                 action.unwrap_or_else(|rejected| self.reject(index, rejected, context.label));
@@ -214,16 +219,17 @@ impl Compiler<'_> {
             };
             let rule = Arc::new(CompiledRule {
                 route: Arc::clone(&self.info),
+                sequence: Arc::clone(&sequence),
                 api,
                 action,
                 only_redirects_to_https: only_redirects_to_https(rule),
             });
-            for (matcher, spec) in matchers {
+            for (matcher, precedence, number) in matchers {
                 let (position, rule) = (candidates.len(), Arc::clone(&rule));
                 candidates.push(Arc::new(Candidate {
                     matcher,
-                    precedence: spec.precedence(),
-                    exemptions: Exemptions::compile(object, gateway_id, &spec),
+                    precedence,
+                    number,
                     position,
                     rule,
                 }));
@@ -253,12 +259,16 @@ fn only_redirects_to_https(rule: &Rule) -> bool {
         })
 }
 
-/// Returns the valid matches of a rule, and the error of the first other one.
-fn matchers(rule: &Rule) -> (Vec<(Matcher, Match)>, Result<(), ApiRejection>) {
+/// Returns the valid matches of a rule with their sequence numbers, and the error of the first other one.
+fn matchers(
+    rule: &Rule,
+    numbers: &[u64],
+) -> (Vec<(Matcher, Precedence, u64)>, Result<(), ApiRejection>) {
     let (mut valid, mut checked) = (Vec::new(), Ok(()));
     for (index, spec) in rule.effective_matches().iter().enumerate() {
+        let number = numbers.get(index).copied().unwrap_or_default();
         match Matcher::compile(spec, rule) {
-            Ok(matcher) => valid.push((matcher, spec.clone())),
+            Ok(matcher) => valid.push((matcher, spec.precedence(), number)),
             Err(mut rejected) => {
                 rejected.path = format!("matches[{index}].{}", rejected.path);
                 checked = checked.and(Err(rejected));

@@ -3,6 +3,7 @@
 mod ambiguity;
 mod attachment;
 mod backends;
+mod exemptions;
 mod filters;
 pub mod fixture;
 mod isolation;

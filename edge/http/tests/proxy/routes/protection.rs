@@ -136,31 +136,6 @@ fn a_reservation_serves_nothing_and_holds_back_only_other_namespaces() {
 }
 
 #[test]
-fn a_reservation_leaves_only_its_exemptions_to_other_namespaces() {
-    let edge = protecting_orders();
-    let paths = ["/old/1", "/old/2", "/old/3", "/old/4", "/old/1/own"];
-    let rules = json!(paths.map(|path| rule("blog", prefix(path))));
-    edge.put("eu.blog", &route("blog", rules));
-    let exemptions = [("eu.main", "", paths[0]), ("eu.main", "other.example", paths[1]), ("eu.other", "", paths[2])].map(|(gateway, host, path)| {
-        json!({"reserved": prefix("/old"), "gateway": gateway, "host": host, "earlier": prefix(path)})
-    });
-    let rules = json!(["/old", paths[4]].map(|path| under("orders", rule("old", prefix(path)))));
-    let mut object =
-        json!({"route": route("shop", rules), "apis": {"orders": "orders"}, "reserved": true});
-    object["exemptions"] = json!(exemptions);
-    edge.put_object("eu.suspended", &object);
-    assert_eq!(
-        paths.map(|path| edge.winner(&format!("GET {path}"), &[])),
-        ["blog", "404", "404", "404", "404"]
-    );
-    for (namespace, expected) in [("news", "404"), ("blog", "blog")] {
-        object["exemptions"][0]["namespace"] = json!(namespace);
-        edge.put_object("eu.suspended", &object);
-        assert_eq!(edge.winner("GET /old/1", &[]), expected);
-    }
-}
-
-#[test]
 fn a_suspended_rule_does_not_run_its_api() {
     let edge = protecting_orders();
     let mut suspended = under("orders", rule("orders", prefix("/")));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{Match, Route, Rule};
+use super::{Route, Rule, SequenceNumbers};
 use crate::{ApiId, ApiObject};
 
 /// Begins the ID of a gateway's [`keyless_api`].
@@ -23,26 +23,8 @@ pub struct RouteObject {
     /// Whether the route is deleted. Its rules then serve nothing, but still keep their requests from other namespaces.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub reserved: bool,
-    /// The requests that a reservation leaves to earlier rules, for which it lacks a consent.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub exemptions: Vec<Exemption>,
-}
-
-/// The requests of an earlier rule, which one reserved match does not keep.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Exemption {
-    /// The match of the reservation.
-    pub reserved: Match,
-    /// The gateway of the earlier rule.
-    pub gateway: String,
-    /// Its [`host_key`](super::host_key).
-    pub host: String,
-    /// Its match.
-    pub earlier: Match,
-    /// Its namespace, which alone gets these requests. `None` if it has an API, whose consent decides that.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub namespace: Option<String>,
+    /// A reservation leaves a request to an earlier rule for which it lacks a consent. These numbers tell which rule is earlier.
+    pub sequence: SequenceNumbers,
 }
 
 impl RouteObject {

@@ -141,7 +141,7 @@ fn a_rule_within_the_earlier_one_resumes_before_later_plain_rules() {
 }
 
 #[test]
-fn a_suspended_rule_blocks_no_request_of_a_large_earlier_route() {
+fn a_suspended_rule_beside_a_large_earlier_route_reserves_the_rest() {
     let large = |mut document: Value, suffix: &str| {
         let hosts = (0..16).map(|it| format!("h{it}.test"));
         let matches = (0..30).map(|it| json!({"path": {"prefix": format!("/{it}{suffix}")}}));
@@ -149,15 +149,34 @@ fn a_suspended_rule_blocks_no_request_of_a_large_earlier_route() {
         document["spec"]["rules"][0]["matches"] = matches.collect();
         document
     };
-    let mut beyond_limits = large(own("b", "/"), "");
+    let mut everywhere = large(own("b", "/"), "");
     let matches = (0..60).map(|it| json!({"headers": [{"name": format!("h{it}"), "value": "v"}]}));
-    beyond_limits["spec"]["rules"][0]["matches"] = matches.collect();
-    for later in [large(own("b", "/"), ""), beyond_limits] {
+    everywhere["spec"]["rules"][0]["matches"] = matches.collect();
+    for later in [large(own("b", "/"), ""), everywhere] {
         let mut cluster = sharing(&[large(route("a", "/", None), "/x"), later]);
         allow(&mut cluster, "b", "b");
         settle(&mut cluster);
         assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ProtectedRequests"]);
+        let rival = [route("c", "h0.test/0/y", Some("a"))];
+        assert_rejected(cluster.draft("eu", &rival), "still reserved");
     }
+}
+
+#[test]
+fn a_suspended_rule_keeps_a_port_that_the_earlier_rule_does_not_protect() {
+    let (mut two_ports, mut earlier) = (gateway("eu", "main", 80), own("a", "/"));
+    let port = json!({"port": 81, "listeners": [{"name": "internal"}]});
+    two_ports["spec"]["ports"]
+        .as_array_mut()
+        .unwrap()
+        .push(port);
+    earlier["spec"]["parents"][0]["listener"] = "internal".into();
+    let mut cluster = sharing(&[two_ports, earlier, own("b", "/pay")]);
+    let apis = [consenting("a", &["a", "c"]), consenting("b", &["b"])];
+    cluster.deploy(ADMIN, &apis).unwrap();
+    settle(&mut cluster);
+    let rival = [route("c", "/pay/x", Some("a"))];
+    assert_rejected(cluster.draft("eu", &rival), "still reserved");
 }
 
 #[test]
