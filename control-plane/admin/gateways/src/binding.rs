@@ -100,9 +100,11 @@ impl Binding {
             Cause::Stored => 1,
             Cause::Outdated => usize::MAX,
         };
+        let mut is_narrowed = false;
         for (gateway, host) in hosts(route) {
             let mut keys = host_keys(host_key(host)).take(depth);
             let old = keys.find_map(|key| old_hosts.get(&(gateway, key)).copied());
+            is_narrowed |= old.is_some() && !old_hosts.contains_key(&(gateway, host_key(host)));
             self.hosts.push(old.unwrap_or(numbers.new));
         }
         for rule in &route.rules {
@@ -110,9 +112,11 @@ impl Binding {
                 true => numbers.suspended,
                 false => numbers.new,
             };
+            // With its old place and its new precedence, a plain rule would suspend rules that needed no consent for it.
+            let keeps_place = rule.api.is_some() || !is_narrowed;
             let number = |it: &Match| {
                 let old = old_matches.get(&(it.clone(), rule.api.is_some()));
-                old.copied().unwrap_or(new)
+                old.copied().filter(|_| keeps_place).unwrap_or(new)
             };
             self.matches
                 .push(rule.effective_matches().iter().map(number).collect());

@@ -300,3 +300,14 @@ fn an_edit_keeps_its_place_unless_it_overtakes_a_protected_rule() {
     settle(&mut cluster);
     assert_eq!(bound(&cluster), [true, false]);
 }
+
+#[test]
+fn a_plain_rule_takes_no_protected_requests_through_a_narrowed_listener() {
+    let mut cluster = sharing(&[route("a", "/", None), own("b", "*.test/pay")]);
+    allow(&mut cluster, "b", "b");
+    let mut narrowed = gateway("eu", "main", 80);
+    narrowed["spec"]["ports"][0]["listeners"][0]["host"] = "a.test".into();
+    cluster.draft("eu", &[narrowed]).unwrap();
+    settle(&mut cluster);
+    assert!(is_bound(&cluster, "b", 0));
+}
