@@ -259,11 +259,11 @@ fn only_redirects_to_https(rule: &Rule) -> bool {
         })
 }
 
-/// Returns the valid matches of a rule with their sequence numbers, and the error of the first other one.
-fn matchers(
-    rule: &Rule,
-    numbers: &[u64],
-) -> (Vec<(Matcher, Precedence, u64)>, Result<(), ApiRejection>) {
+/// A match with its precedence and its sequence number.
+type CompiledMatch = (Matcher, Precedence, u64);
+
+/// Returns the valid matches of a rule, and the error of the first other one.
+fn matchers(rule: &Rule, numbers: &[u64]) -> (Vec<CompiledMatch>, Result<(), ApiRejection>) {
     let (mut valid, mut checked) = (Vec::new(), Ok(()));
     for (index, spec) in rule.effective_matches().iter().enumerate() {
         let number = numbers.get(index).copied().unwrap_or_default();
