@@ -10,10 +10,20 @@ pub(crate) fn fallbacks(desired: &Route, stored: Option<&Route>) -> Vec<Route> {
         return vec![without_new_protection(desired, &[])];
     };
     let best = without_new_protection(desired, &stored.rules);
-    // A new host can be the cause. New rules without an API were not meant for the old hosts.
+    // A new host can be the cause. Left out, it would get no rule with an API, and a catch-all would serve it without a key.
+    let mut suspended = best.clone();
+    for rule in &mut suspended.rules {
+        rule.suspended |= rule.api.is_some() && desired.parents != stored.parents;
+    }
+    // New rules without an API were not meant for the old hosts.
     let mut on_old_parents = disable_unprotected(&best, &stored.rules);
     on_old_parents.parents.clone_from(&stored.parents);
-    let mut versions = vec![best, on_old_parents, disable_unprotected(stored, &[])];
+    let mut versions = vec![
+        best,
+        suspended,
+        on_old_parents,
+        disable_unprotected(stored, &[]),
+    ];
     versions.retain(|it| it != desired);
     versions.dedup();
     versions
@@ -111,10 +121,15 @@ mod tests {
     }
 
     #[test]
-    fn a_rejected_move_opens_nothing_on_the_old_parent() {
+    fn a_rejected_move_opens_nothing_on_either_parent() {
         let rules = [("/pub", None), ("/a", API), ("/admin", None)];
         let stored = route("web", &rules[..2]);
         let versions = fallbacks(&route("internal", &rules), Some(&stored));
-        assert_eq!(versions[0], disabled(route("web", &rules), 2));
+        let mut suspended = route("internal", &rules);
+        suspended.rules[1].suspended = true;
+        assert_eq!(
+            versions[..2],
+            [suspended, disabled(route("web", &rules), 2)]
+        );
     }
 }

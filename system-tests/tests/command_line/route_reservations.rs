@@ -66,7 +66,7 @@ fn a_large_suspended_rule_leaves_only_the_requests_of_the_earlier_rule() -> anyh
     }
     expect([302, 401, 401])?;
     apply(api(&["shop"]))?;
-    expect([302, 404, 500])?;
+    expect([302, 500, 500])?;
     apply(api(&["shop", "docs"]))?;
     expect([302, 401, 401])
 }

@@ -9,13 +9,16 @@ use tidegate_model::gateway::{
 use tidegate_state::ApiId;
 
 use crate::{
+    host_keys::HostKeys,
     part::Part,
-    routes_by_host::hosts,
+    routes_by_host::{hosts, is_protected},
     seniority::{HostedRule, Seniority},
 };
 
-/// The number of the matches of a suspended rule, which is later than all others.
+/// The number of the matches of a suspended rule, and of superseded matches. It is later than all others.
 pub(crate) const LAST: u64 = u64::MAX;
+/// Stands for a number that a match gets at the end of the write, so that the rules which the write binds are earlier.
+pub(crate) const NEXT: u64 = LAST - 1;
 
 /// Since when a route has had its requests, and what its names have resolved to.
 ///
@@ -73,7 +76,7 @@ pub(crate) struct BoundRoute<'a> {
 /// One match of a rule, with its sequence number.
 pub(crate) struct NumberedMatch<'a> {
     pub rule: &'a Rule,
-    /// That of the rule in its route.
+    /// The position of the rule in its route.
     position: usize,
     pub condition: Match,
     pub number: u64,
@@ -95,10 +98,10 @@ impl Binding {
             .flat_map(BoundRoute::hosts)
             .map(|((gateway, host), number)| ((gateway, host_key(host)), number))
             .collect();
-        // A narrower host has more precedence, so it is new unless the listener has narrowed it.
-        let depth = match cause {
-            Cause::Stored => 1,
-            Cause::Outdated => usize::MAX,
+        // A narrower host has more precedence, so it is new unless the listener has narrowed it for a protected rule.
+        let depth = match cause == Cause::Outdated && is_protected(route) {
+            true => usize::MAX,
+            false => 1,
         };
         let mut is_narrowed = false;
         for (gateway, host) in hosts(route) {
@@ -125,7 +128,7 @@ impl Binding {
 
     /// Returns since when a rule whose host or match has `number` has had the requests that `theirs` matches too.
     pub(crate) fn since(&self, number: u64, ours: HostedRule<'_>, theirs: HostedRule<'_>) -> u64 {
-        if (number == LAST && theirs.1.api.is_some()) || ours.1.api.is_none() {
+        if (number >= NEXT && theirs.1.api.is_some()) || ours.1.api.is_none() {
             return number;
         }
         let older = self
@@ -137,54 +140,6 @@ impl Binding {
 }
 
 impl<'a> BoundRoute<'a> {
-    /// Returns what its bound rules inherit from those of `predecessors`.
-    pub(crate) fn inherit(self, predecessors: &[BoundRoute<'_>]) -> Vec<Seniority> {
-        let sources = Vec::from_iter(predecessors.iter().flat_map(|it| it.history()));
-        self.seniority().inherit(&sources)
-    }
-
-    /// Returns what its suspended rules keep of the place that they had in the version `before`.
-    pub(crate) fn inherit_suspended(self, before: BoundRoute<'_>) -> Vec<Seniority> {
-        let mut sources = before.history();
-        // The route has inherited the others already.
-        sources.retain_mut(|it| !std::mem::replace(&mut it.was_suspended, true));
-        self.seniority_of(|rule| rule.suspended).inherit(&sources)
-    }
-
-    /// Returns since when it has protected its requests.
-    fn history(self) -> Vec<Seniority> {
-        let current = self.seniority();
-        let inherited = self
-            .binding
-            .inherited
-            .iter()
-            .map(|it| match it.was_suspended {
-                true => it.clone(),
-                false => it.within(&current),
-            });
-        let mut history = Vec::from_iter(inherited);
-        history.push(current);
-        history
-    }
-
-    fn seniority(self) -> Seniority {
-        self.seniority_of(|rule| self.object.api_of(rule).is_some())
-    }
-
-    fn seniority_of(self, select: impl Fn(&Rule) -> bool) -> Seniority {
-        let mut seniority = Seniority::default();
-        for ((gateway, host), number) in self.hosts() {
-            seniority.add_host(gateway, host_key(host), number);
-        }
-        let rules = self.object.route.rules.iter().enumerate();
-        for (index, rule) in rules.filter(|it| select(it.1)) {
-            for (one, number) in self.matches(index, rule) {
-                seniority.add_match(one, number);
-            }
-        }
-        seniority
-    }
-
     pub(crate) fn hosts(self) -> impl Iterator<Item = ((&'a str, Option<&'a str>), u64)> {
         let numbers = self.binding.hosts.iter().copied();
         hosts(&self.object.route).into_iter().zip(numbers)
@@ -203,7 +158,10 @@ impl<'a> BoundRoute<'a> {
         for (index, rule) in self.object.route.rules.iter().enumerate() {
             let is_bound = self.object.api_of(rule).is_some();
             if is_bound || rule.api.is_none() {
-                let matches = self.matches(index, rule).into_iter();
+                let matches = self
+                    .matches(index, rule)
+                    .into_iter()
+                    .filter(|it| it.1 < NEXT);
                 served.extend(matches.map(|(one, number)| ((one, is_bound), number)));
             }
         }
@@ -281,10 +239,18 @@ impl<'a> BoundRoute<'a> {
         }
     }
 
-    /// Whether a rule has requests from before `number`.
-    pub(crate) fn is_older(self, rule: usize, number: u64) -> bool {
-        let has_older = |numbers: &Vec<u64>| numbers.iter().any(|it| *it < number);
-        has_older(&self.binding.hosts) && self.binding.matches.get(rule).is_some_and(has_older)
+    /// Whether a rule has requests from before `number` on one of these hosts.
+    pub(crate) fn is_older(self, rule: usize, hosts: &HostKeys, number: u64) -> bool {
+        let mut matches = self.binding.matches.get(rule).into_iter().flatten();
+        matches.any(|it| *it < number)
+            && self.hosts().any(|((gateway, host), since)| {
+                since < number && hosts.contains(gateway, host_key(host))
+            })
+    }
+
+    /// Whether it is a reservation with a superseded match.
+    pub(crate) fn is_superseded(self) -> bool {
+        self.object.reserved && self.binding.matches.iter().flatten().any(|it| *it == LAST)
     }
 
     fn hosts_part(self, has_host: impl Fn(u64) -> bool) -> Part {

@@ -1,6 +1,7 @@
 //! What writes and status need of the gateways and routes of an environment.
 
 use std::{
+    cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, OnceLock},
 };
@@ -9,7 +10,7 @@ use bytes::Bytes;
 use tidegate_control_access::decode;
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::gateway::{
-    Gateway, PathMatch, Route, RouteObject, Rule, SequenceNumbers, Target, overlaps,
+    Gateway, ListenerPorts, PathMatch, Route, RouteObject, SequenceNumbers, overlaps,
 };
 use tidegate_state::{
     ApiId, Collection as _, Documents, EnvironmentId, StateReader,
@@ -20,10 +21,12 @@ use tidegate_state::{
 use crate::{
     binding::{Binding, BoundRoute, LAST, ListenerHost},
     gateway_summary::GatewaySummary,
-    protection::{Requirements, preceding},
+    held_back::preceding,
+    protection::Requirements,
     routes_by_host::RoutesByHost,
     routes_by_path::RoutesByPath,
-    stored::{GATEWAYS, ROUTE_LOCKS, ROUTES, object, tag_of},
+    rule_summary::summarize,
+    stored::{EDIT_SEPARATOR, GATEWAYS, ROUTE_LOCKS, ROUTES, edited_route, object, tag_of},
 };
 
 #[derive(Clone, Default)]
@@ -34,6 +37,8 @@ pub(crate) struct RoutingIndex {
     pub references: InvertedIndex<Reference>,
     /// The IDs of the routes that have taken their host from each listener.
     pub listeners: InvertedIndex<ListenerHost>,
+    /// The IDs of the routes that have recorded the ports of each listener.
+    pub ports: InvertedIndex<ListenerPorts>,
 }
 
 /// The `api` of a rule, and the ID that it has resolved to.
@@ -65,16 +70,7 @@ pub(crate) struct Version {
 #[derive(Clone)]
 pub(crate) struct GatewayEntry {
     pub version: Version,
-    pub listeners: Listeners,
     pub summary: Arc<GatewaySummary>,
-}
-
-/// The host of each listener, by name.
-pub(crate) type Listeners = BTreeMap<String, Option<String>>;
-
-pub(crate) fn listeners(gateway: Gateway) -> Listeners {
-    let listeners = gateway.ports.into_iter().flat_map(|port| port.listeners);
-    listeners.map(|it| (it.name, it.host)).collect()
 }
 
 #[derive(Clone)]
@@ -99,6 +95,15 @@ pub(crate) struct Conflict {
 impl RoutingIndex {
     pub(crate) fn route(&self, id: &str) -> Option<&RouteEntry> {
         self.tags.get(tag_of(id))?.routes.get(id)
+    }
+
+    /// Returns the reservations that earlier versions of a route have left, beginning with the latest.
+    pub(crate) fn reservations_of_edits(&self, id: &str) -> Vec<(&String, &RouteEntry)> {
+        let tag = self.tags.get(tag_of(id)).into_iter();
+        let rest = tag.flat_map(|it| it.routes.range(format!("{id}{EDIT_SEPARATOR}")..));
+        let mut found = Vec::from_iter(rest.take_while(|it| edited_route(it.0) == Some(id)));
+        found.sort_by_key(|it| Reverse((it.0.len(), it.0)));
+        found
     }
 
     /// Returns the routes and reservations of the same namespace that may protect requests of `route`.
@@ -168,15 +173,8 @@ impl DerivedIndex for RoutingIndex {
         if let Some(version) = Version::read(state, environment, GATEWAYS, id)? {
             let gateway: Gateway = object(state, &version.object_hash)?;
             let summary = Arc::new(GatewaySummary::of(&gateway));
-            let listeners = listeners(gateway);
-            tag.gateways.insert(
-                id.to_owned(),
-                GatewayEntry {
-                    version,
-                    listeners,
-                    summary,
-                },
-            );
+            tag.gateways
+                .insert(id.to_owned(), GatewayEntry { version, summary });
         }
         let version = Version::read(state, environment, ROUTES, id)?;
         let route = version
@@ -184,13 +182,12 @@ impl DerivedIndex for RoutingIndex {
             .transpose()?;
         self.references
             .set(id, route.iter().flat_map(RouteEntry::references));
-        self.listeners.set(
-            id,
-            route
-                .iter()
-                .filter(|it| !it.object.reserved)
-                .flat_map(|it| it.binding.listeners.clone()),
-        );
+        // A reservation keeps its hosts and ports.
+        let serving = || route.iter().filter(|it| !it.object.reserved);
+        self.listeners
+            .set(id, serving().flat_map(|it| it.binding.listeners.clone()));
+        self.ports
+            .set(id, serving().flat_map(|it| it.object.ports.clone()));
         tag.set_route(id, route);
         if tag.gateways.is_empty() && tag.routes.is_empty() {
             self.tags.remove(tag_of(id));
@@ -321,31 +318,4 @@ impl RouteEntry {
             binding: &self.binding,
         }
     }
-}
-
-/// Returns a rule without its filters and backends. If those make requests fail, `invalid` says why.
-fn summarize(rule: &Rule) -> Rule {
-    Rule {
-        name: rule.name.clone(),
-        matches: rule.matches.clone(),
-        api: rule.api.clone(),
-        suspended: rule.suspended,
-        invalid: rule.invalid.clone().or_else(|| backend_fault(rule)),
-        ..Rule::default()
-    }
-}
-
-fn backend_fault(rule: &Rule) -> Option<String> {
-    if rule.filters.redirect.is_some() {
-        return None;
-    }
-    let backends = rule.backends.iter().enumerate();
-    let mut used = backends.filter(|(_, it)| it.weight != Some(0)).peekable();
-    if used.peek().is_none() {
-        return Some("it has neither a redirect nor a backend with a weight".to_owned());
-    }
-    used.find_map(|(index, backend)| match &backend.upstream.target {
-        Target::Invalid(cause) => Some(format!("backends[{index}]: {cause}")),
-        Target::Service(_) | Target::Address(_) => None,
-    })
 }

@@ -67,7 +67,7 @@ pub fn update_references(
             now_ms,
         };
         let mut outdated = resolver.with_outdated_apis(|_| true)?;
-        outdated.extend(resolver.with_outdated_hosts());
+        outdated.extend(resolver.with_outdated_listeners());
         if !outdated.is_empty() {
             let mut binder = Binder::new(resolver);
             binder.republish(outdated)?;

@@ -8,12 +8,13 @@ use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
 };
 
-use tidegate_model::gateway::{Overlap, Route, overlaps};
+use tidegate_model::gateway::{Route, overlaps};
 use tidegate_state::ApiId;
 
 use crate::{
-    binding::{BoundRoute, LAST},
+    binding::{BoundRoute, LAST, NEXT},
     consents::Consents,
+    host_keys::{HostKeys, shared_hosts},
     part::Part,
 };
 
@@ -36,9 +37,16 @@ enum Grantor {
     OwnApi,
 }
 
-/// The requirements of one route, each with the IDs of the routes that cause it.
+/// The requirements of one route.
 #[derive(Clone)]
-pub(crate) struct Requirements(BTreeMap<Requirement, BTreeSet<String>>);
+pub(crate) struct Requirements(BTreeMap<Requirement, Overlapping>);
+
+/// The IDs of the routes that cause a requirement, and the hosts of the rule on which they do.
+#[derive(Clone, Default)]
+struct Overlapping {
+    routes: BTreeSet<String>,
+    hosts: HostKeys,
+}
 
 /// The rules that cannot be bound, by position.
 #[derive(Default)]
@@ -51,9 +59,18 @@ pub(crate) struct Denials {
     pub routes: BTreeSet<String>,
     /// The APIs of both rules, and the other namespace, for each missing consent.
     consents: BTreeSet<(ApiId, Option<ApiId>, String)>,
+    /// The position of the rule, and its hosts, for each missing consent.
+    hosts: Vec<(usize, HostKeys)>,
 }
 
 impl Denials {
+    /// Returns whether a rule lacks a consent on the host with this key.
+    pub(crate) fn includes(&self, rule: usize, gateway: &str, key: &str) -> bool {
+        self.hosts
+            .iter()
+            .any(|it| it.0 == rule && it.1.contains(gateway, key))
+    }
+
     /// Returns a hash of the missing consents and of the requests of the other routes; `None` if nothing is denied.
     ///
     /// Another release may compute another hash, which only publishes a reservation again.
@@ -82,7 +99,7 @@ impl Requirements {
     ) -> Self {
         let (parts, mut found) = (
             LazyCell::new(|| own.parts()),
-            BTreeMap::<_, BTreeSet<_>>::new(),
+            BTreeMap::<_, Overlapping>::new(),
         );
         for &(id, other) in others {
             if overlaps(&other.object.route, &own.object.route).is_empty() {
@@ -90,8 +107,11 @@ impl Requirements {
             }
             for theirs in other.parts() {
                 for ours in parts.iter() {
+                    let hosts = LazyCell::new(|| shared_hosts(&ours.1.route, &theirs.1.route));
                     for requirement in between((own, ours), (other, &theirs), first_new) {
-                        found.entry(requirement).or_default().insert(id.to_owned());
+                        let overlapping = found.entry(requirement).or_default();
+                        overlapping.routes.insert(id.to_owned());
+                        overlapping.hosts.extend(&hosts);
                     }
                 }
             }
@@ -107,15 +127,15 @@ impl Requirements {
         edit: Option<u64>,
     ) -> Denials {
         let (route, mut denials) = (&own.object.route, Denials::default());
-        for (requirement, others) in &self.0 {
+        for (requirement, Overlapping { routes, hosts }) in &self.0 {
             if requirement.is_void(&route.tag, consents) {
                 continue;
             }
             let rule = requirement.rule;
             let reason = requirement.rejection(route, consents).or_else(|| {
-                // A rule is suspended as a whole, so an extension must not give another API a say in its older requests.
-                let reason = "whose API could then suspend the whole rule: put the new host or match in another route";
-                (own.is_older(rule, edit?) && self.adds_grantor(requirement)).then(|| reason.to_owned())
+                // All matches of a rule are suspended together, so an extension must not give another API a say in its older requests.
+                let reason = "whose API could then suspend the whole rule: put the new match in another route";
+                (own.is_older(rule, hosts, edit?) && self.adds_grantor(requirement)).then(|| reason.to_owned())
             });
             if let Some(reason) = reason {
                 denials
@@ -126,8 +146,9 @@ impl Requirements {
                     requirement.other_api.clone(),
                     requirement.other_namespace.clone(),
                 ));
-                denials.routes.extend(others.iter().cloned());
-                if let Some(other) = others.first().filter(|_| requirement.is_new) {
+                denials.routes.extend(routes.iter().cloned());
+                denials.hosts.push((rule, hosts.clone()));
+                if let Some(other) = routes.first().filter(|_| requirement.is_new) {
                     denials.new.entry(rule).or_insert((other.clone(), reason));
                 }
             }
@@ -144,45 +165,6 @@ impl Requirements {
                 .keys()
                 .any(|it| !it.is_new && it.rule == new.rule && it.other_api == new.other_api)
     }
-}
-
-/// Returns the rules of `own` that may win requests which `other` keeps.
-pub(crate) fn preceding(own: BoundRoute<'_>, other: BoundRoute<'_>) -> Vec<Overlap> {
-    let mut found = overlaps(&own.object.route, &other.object.route);
-    found.retain(|it| it.precedes);
-    if found.is_empty() || !other.object.reserved {
-        return found;
-    }
-    // A reservation keeps nothing from a rule with precedence that is bound, or is plain and earlier.
-    let (other_parts, mut held_back) = (other.parts(), BTreeSet::new());
-    for (number, ours) in own.parts() {
-        for (other_number, theirs) in &other_parts {
-            for overlap in overlaps(&ours.route, &theirs.route)
-                .into_iter()
-                .filter(|it| it.precedes)
-            {
-                let rule = &ours.route.rules[overlap.rule];
-                let reserved = (&theirs.route, &theirs.route.rules[overlap.protected_rule]);
-                let is_exempt = match rule.api {
-                    Some(_) => own.object.api_of(rule).is_some(),
-                    None => {
-                        number
-                            < other
-                                .binding
-                                .since(*other_number, reserved, (&ours.route, rule))
-                    }
-                };
-                if !is_exempt {
-                    held_back.insert((
-                        ours.positions[overlap.rule],
-                        theirs.positions[overlap.protected_rule],
-                    ));
-                }
-            }
-        }
-    }
-    found.retain(|it| held_back.contains(&(it.rule, it.protected_rule)));
-    found
 }
 
 /// A route, and one of its parts with its number.
@@ -203,7 +185,7 @@ fn between(
     first_new: u64,
 ) -> Vec<Requirement> {
     let mut found = Vec::new();
-    if number < other_number && other.binding.inherited.is_empty() {
+    if *other_number >= NEXT || (number < other_number && other.binding.inherited.is_empty()) {
         return found;
     }
     let reverse = LazyCell::new(|| overlaps(&ours.route, &theirs.route));

@@ -16,7 +16,8 @@ use crate::{
     binder::Binder,
     binding::Cause,
     consents::Consents,
-    index::{Reference, RoutingIndex, TagIndex, listeners},
+    gateway_summary::GatewaySummary,
+    index::{Reference, RoutingIndex, TagIndex},
     keyless_ids, notices,
     references::Resolver,
     stored::{GATEWAYS, ROUTES, publish_op, tag_of},
@@ -142,7 +143,7 @@ impl<'a> Changes<'a> {
             write
                 .ops
                 .push(publish_op(environment, GATEWAYS.kind, &record.id, &gateway).into());
-            gateways.insert(record.id.clone(), listeners(gateway));
+            gateways.insert(record.id.clone(), GatewaySummary::of(&gateway));
         }
         let mut references = index.references.by_key().keys();
         let has_routes = !self.routes.stored.is_empty() || !self.routes.deleted.is_empty();
@@ -172,7 +173,7 @@ impl<'a> Changes<'a> {
             outdated.extend(resolver.with_outdated_apis(|it| self.concerns(it))?);
         }
         if !gateways.is_empty() {
-            outdated.extend(resolver.with_outdated_hosts());
+            outdated.extend(resolver.with_outdated_listeners());
         }
         let mut binder = Binder::new(resolver);
         for id in &self.routes.deleted {

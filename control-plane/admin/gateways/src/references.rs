@@ -3,13 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_admin_core::{AdminError, lookup};
-use tidegate_model::gateway::{Route, RouteObject, overlaps};
+use tidegate_model::gateway::{PartialSuspension, Route, RouteObject, overlaps};
 use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 
 use crate::{
     binding::{Binding, ListenerHost},
     consents::Consents,
-    index::{Listeners, Reference, RouteEntry, RoutingIndex},
+    gateway_summary::{GatewaySummary, Listener},
+    index::{Reference, RouteEntry, RoutingIndex},
+    partial,
     protection::Denials,
     stored::{edited_route, tag_of},
 };
@@ -23,7 +25,7 @@ pub(crate) struct Resolver<'a> {
     /// Has the gateways and routes as they are before the write.
     pub index: &'a RoutingIndex,
     /// The gateways that the write stores.
-    pub gateways: &'a BTreeMap<String, Listeners>,
+    pub gateways: &'a BTreeMap<String, GatewaySummary>,
     pub now_ms: u64,
 }
 
@@ -38,11 +40,14 @@ impl<'a> Resolver<'a> {
         let (mut binding, mut apis) = (Binding::default(), BTreeMap::new());
         for parent in route.parents.iter_mut().filter(|it| it.hosts.is_empty()) {
             let (gateway, listener) = (parent.gateway.clone(), parent.listener.clone());
-            let host = self.host(&gateway, &listener).or_else(|| {
-                let mut all = known.listeners.iter();
-                all.find(|it| it.gateway == gateway && it.listener == listener)
-                    .map(|it| &it.host)
-            });
+            let host = self
+                .listener(&gateway, &listener)
+                .map(|it| &it.host)
+                .or_else(|| {
+                    let mut all = known.listeners.iter();
+                    all.find(|it| it.gateway == gateway && it.listener == listener)
+                        .map(|it| &it.host)
+                });
             let host = host.cloned().flatten();
             parent.hosts.extend(host.clone());
             binding.listeners.push(ListenerHost {
@@ -84,13 +89,13 @@ impl<'a> Resolver<'a> {
         found.map_or(Ok(None), |api| deployed(&api.value.id))
     }
 
-    /// Returns the host of a listener, if that exists.
-    pub(crate) fn host(self, gateway: &str, listener: &str) -> Option<&'a Option<String>> {
+    /// Returns a listener as the write leaves it.
+    pub(crate) fn listener(self, gateway: &str, name: &str) -> Option<&'a Listener> {
         let tag = self.index.tags.get(tag_of(gateway));
         let stored = tag
             .and_then(|it| it.gateways.get(gateway))
-            .map(|it| &it.listeners);
-        self.gateways.get(gateway).or(stored)?.get(listener)
+            .map(|it| &*it.summary);
+        self.gateways.get(gateway).or(stored)?.listeners.get(name)
     }
 
     pub(crate) fn allows(self, api: &ApiId, route: &Route) -> bool {
@@ -114,14 +119,20 @@ impl<'a> Resolver<'a> {
         denials.hash(|id| self.index.route(id).map(RouteEntry::bound))
     }
 
-    /// Returns the routes that have the former host of a listener.
-    pub(crate) fn with_outdated_hosts(self) -> BTreeSet<&'a str> {
+    /// Returns the routes that have the former host or port of a listener.
+    pub(crate) fn with_outdated_listeners(self) -> BTreeSet<&'a str> {
         let mut outdated = BTreeSet::new();
         for (known, routes) in self.index.listeners.by_key() {
             if self
-                .host(&known.gateway, &known.listener)
-                .is_some_and(|host| *host != known.host)
+                .listener(&known.gateway, &known.listener)
+                .is_some_and(|it| it.host != known.host)
             {
+                outdated.extend(routes.iter().map(String::as_str));
+            }
+        }
+        for (known, routes) in self.index.ports.by_key() {
+            let listener = self.listener(&known.gateway, &known.listener);
+            if listener.is_some_and(|it| known.ports.iter().ne([&it.port])) {
                 outdated.extend(routes.iter().map(String::as_str));
             }
         }
@@ -174,10 +185,22 @@ impl<'a> Resolver<'a> {
             && expected == entry.object.apis.get(&reference.name)
             && match is_reserved {
                 true => self.hash(&self.denials(entry)) == entry.binding.denials_hash,
-                false => suspended
-                    .map(|it| it.0)
-                    .eq(self.denials(entry).rules.into_keys()),
+                false => {
+                    suspended
+                        .map(|it| it.0)
+                        .eq(self.denials(entry).rules.into_keys())
+                        && self.partial(id, entry) == entry.object.partial
+                }
             }
+    }
+
+    /// Returns where the suspended rules of a stored route may serve.
+    fn partial(self, id: &str, entry: &RouteEntry) -> Vec<PartialSuspension> {
+        let reservations = || {
+            let all = self.index.reservations_of_edits(id).into_iter();
+            all.map(|(_, it)| (&*it.object, move || self.denials(it)))
+        };
+        partial::find(&entry.object, reservations)
     }
 }
 

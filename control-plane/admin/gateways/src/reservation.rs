@@ -7,23 +7,16 @@ use tidegate_model::gateway::{Match, Parent, Route, RouteObject, Rule};
 use crate::{
     binding::Binding,
     index::{RouteEntry, RoutingIndex},
+    ports,
     references::{Resolver, awaits},
     routes_by_host::hosts,
-    stored::{EDIT_SEPARATOR, edited_route, tag_of},
+    stored::tag_of,
     superseded,
 };
 
 const RESERVATION_MS: u64 = 60 * 60 * 1000;
 /// Not of the tag, so that no namespace can use up the reservations of another.
 const RESERVATIONS_PER_NAMESPACE: usize = 10_000;
-
-/// Returns the reservations that earlier versions of a route have left.
-pub(crate) fn of_edits<'a>(index: &'a RoutingIndex, id: &str) -> Vec<(&'a String, &'a RouteEntry)> {
-    let tag = index.tags.get(tag_of(id)).into_iter();
-    let rest = tag.flat_map(|it| it.routes.range(format!("{id}{EDIT_SEPARATOR}")..));
-    rest.take_while(|it| edited_route(it.0) == Some(id))
-        .collect()
-}
 
 /// Returns what remains of a route: the bound rules whose API still exists. The time runs unless it `is_awaited`.
 pub(crate) fn remainder(
@@ -42,6 +35,7 @@ pub(crate) fn remainder(
         Binding::clone(&entry.binding),
     );
     object.reserved = true;
+    object.partial.clear();
     object
         .apis
         .retain(|_, api| resolver.consents.is_deployed(api));
@@ -51,9 +45,10 @@ pub(crate) fn remainder(
     );
     binding.denials_hash = resolver.hash(&denials);
     let superseded = superseded::find(tag, resolver.consents, entry.bound(), &denials);
-    retain(&mut object, &mut binding, |object, rule, one| {
-        object.api_of(rule).is_some() && !superseded.contains(one)
+    retain(&mut object, &mut binding, |object, rule, _| {
+        object.api_of(rule).is_some()
     });
+    superseded::renumber(&object, &mut binding, &superseded);
     binding
         .apis
         .retain(|name, _| object.apis.contains_key(name));
@@ -64,8 +59,8 @@ pub(crate) fn remainder(
     (!object.route.rules.is_empty()).then_some((object, binding))
 }
 
-/// Returns what remains of a route that `new` replaces: the matches that it drops or leaves unbound, or all if it leaves a host
-/// or a listener.
+/// Returns what remains of a route that `new` replaces: the matches that it drops or leaves unbound, or all if it leaves a host,
+/// a listener or a port.
 pub(crate) fn dropped(
     resolver: Resolver<'_>,
     entry: &RouteEntry,
@@ -90,11 +85,12 @@ pub(crate) fn dropped(
     {
         return Some((object, binding));
     }
+    let keeps_ports = ports::are_kept(&object, new);
     let is_kept = |one: &Match| {
         new.route
             .rules
             .iter()
-            .filter(|it| it.api.is_none() || new.api_of(it).is_some())
+            .filter(|it| it.api.is_none() || (keeps_ports && new.api_of(it).is_some()))
             .any(|it| it.effective_matches().contains(one))
     };
     retain(&mut object, &mut binding, |_, _, one| !is_kept(one));
@@ -130,23 +126,18 @@ fn gets_first_host(resolver: Resolver<'_>, parent: &Parent) -> bool {
     let before = tag.and_then(|it| it.gateways.get(&parent.gateway));
     let after = resolver.gateways.get(&parent.gateway);
     parent.hosts.is_empty()
-        && before.is_none_or(|it| !it.listeners.contains_key(&parent.listener))
+        && before.is_none_or(|it| !it.summary.listeners.contains_key(&parent.listener))
         && after
-            .and_then(|it| it.get(&parent.listener))
-            .is_some_and(Option::is_some)
+            .and_then(|it| it.listeners.get(&parent.listener))
+            .is_some_and(|it| it.host.is_some())
 }
 
 /// A listener that is new to the route can replace one that no longer exists, as in a rename.
 fn stays_on(resolver: Resolver<'_>, old: &Parent, before: &Route, after: &Route) -> bool {
-    let is_same = |a: &Parent, b: &Parent| a.gateway == b.gateway && a.listener == b.listener;
-    let is_missing = resolver.host(&old.gateway, &old.listener).is_none();
+    let is_missing = resolver.listener(&old.gateway, &old.listener).is_none();
     after.parents.iter().any(|new| {
-        let replaces = is_missing
-            && new.gateway == old.gateway
-            && !before.parents.iter().any(|it| is_same(it, new));
-        (is_same(old, new) || replaces)
-            && (new.hosts.is_empty()
-                || (!old.hosts.is_empty() && old.hosts.iter().all(|it| new.hosts.contains(it))))
+        let replaces = is_missing && !before.parents.iter().any(|it| it.has_listener_of(new));
+        (new.has_listener_of(old) || replaces) && ports::has_hosts_of(new, old)
     })
 }
 

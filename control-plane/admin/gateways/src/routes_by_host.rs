@@ -77,13 +77,7 @@ pub(crate) fn hosts(route: &Route) -> BTreeSet<(&str, Option<&str>)> {
     let mut hosts = BTreeSet::new();
     for parent in &route.parents {
         let gateway = parent.gateway.as_str();
-        hosts.extend(
-            parent
-                .hosts
-                .iter()
-                .map(|host| (gateway, Some(host.as_str()))),
-        );
-        hosts.extend(parent.hosts.is_empty().then_some((gateway, None)));
+        hosts.extend(parent.host_patterns().map(|host| (gateway, host)));
     }
     hosts
 }

@@ -8,10 +8,10 @@ use std::{
 use serde::{Deserialize, Serialize};
 use tidegate_control_access::encode;
 use tidegate_model::gateway::{
-    InheritedNumbers, Match, PathMatch, Route, Rule, ValueMatch, host_key, host_keys,
+    InheritedNumbers, Match, PathMatch, Route, Rule, ValueMatch, host_keys,
 };
 
-use crate::routes_by_host::hosts;
+use crate::host_keys::keyed_hosts;
 
 /// Bounds what one route inherits. The oldest is kept.
 const INHERITED_BYTES_MAX: usize = 128 * 1024;
@@ -48,7 +48,7 @@ impl Seniority {
             .push((origin.clone(), Since { number, origin }));
     }
 
-    /// Returns it for edges.
+    /// Returns the sequence numbers in the form that edges get.
     pub(crate) fn numbers(&self) -> InheritedNumbers {
         let hosts = self.hosts.iter().map(|(gateway, known)| {
             let numbers = known.iter().map(|(key, since)| (key.clone(), since.number));
@@ -83,7 +83,7 @@ impl Seniority {
         kept
     }
 
-    /// Returns it for only those requests that `limit` has too.
+    /// Returns the seniority of only those requests that `limit` has too.
     pub(crate) fn within(&self, limit: &Self) -> Self {
         let mut common = Self {
             was_suspended: self.was_suspended,
@@ -112,7 +112,7 @@ impl Seniority {
         if self.was_suspended && theirs.1.api.is_some() {
             return None;
         }
-        let (own_hosts, other_hosts) = (keys(ours.0), keys(theirs.0));
+        let (own_hosts, other_hosts) = (keyed_hosts(ours.0), keyed_hosts(theirs.0));
         let (mut latest, mut by_host) = (0_u64, BTreeSet::new());
         for &(gateway, key) in own_hosts.union(&other_hosts) {
             let own = host_keys(key).find(|it| own_hosts.contains(&(gateway, *it)));
@@ -187,12 +187,6 @@ impl Seniority {
                 .map(move |(key, since)| (gateway.as_str(), key.as_str(), since))
         })
     }
-}
-
-fn keys(route: &Route) -> BTreeSet<(&str, &str)> {
-    let all = hosts(route).into_iter();
-    all.map(|(gateway, host)| (gateway, host_key(host)))
-        .collect()
 }
 
 /// Whether `wide` is certain to match each request that satisfies all of `narrow`.

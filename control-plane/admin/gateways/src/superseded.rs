@@ -1,20 +1,21 @@
-//! Finds the matches that need no reservation, because an earlier rule protects all their requests and denies their namespace.
+//! A reserved match is *superseded* while an earlier rule protects all its requests and denies its namespace.
 //!
-//! The API of that rule can then hand them to another namespace.
+//! Such a match is the latest of all, so that the API of the earlier rule can hand the requests to another namespace. The match
+//! stays in its reservation, because the earlier rule may shrink.
 
 use std::collections::{BTreeMap, HashSet};
 
-use tidegate_model::gateway::{Match, Route, Rule, host_key, host_keys};
+use tidegate_model::gateway::{Match, Route, RouteObject, Rule, host_key, host_keys};
 
 use crate::{
-    binding::{BoundRoute, NumberedMatch},
+    binding::{Binding, BoundRoute, LAST, NEXT, NumberedMatch},
     consents::Consents,
     index::TagIndex,
     protection::{Denials, is_denied},
     seniority::covers,
 };
 
-/// Returns those of a stored route or reservation that has these `denials`.
+/// Returns the superseded matches of a stored route or reservation that has these `denials`.
 pub(crate) fn find(
     tag: &TagIndex,
     consents: &Consents,
@@ -55,6 +56,26 @@ pub(crate) fn find(
     found
 }
 
+/// Makes the `superseded` matches of a reservation the latest, and those that are no longer superseded new.
+pub(crate) fn renumber(object: &RouteObject, binding: &mut Binding, superseded: &HashSet<Match>) {
+    let before = binding.clone();
+    for (rule, numbers) in object.route.rules.iter().zip(&mut binding.matches) {
+        for (one, number) in rule.matches.iter().zip(numbers) {
+            *number = match superseded.contains(one) {
+                true => LAST,
+                false => NEXT.min(*number),
+            };
+        }
+    }
+    if binding.matches != before.matches {
+        let before = BoundRoute {
+            object,
+            binding: &before,
+        };
+        binding.inherited = BoundRoute { object, binding }.inherit_superseded(before);
+    }
+}
+
 /// Returns since when `wide` has had every host of `narrow`, if it has them on the same ports.
 fn covers_hosts_since(tag: &TagIndex, wide: BoundRoute<'_>, narrow: &Route) -> Option<u64> {
     let numbers = wide.host_numbers();
@@ -75,8 +96,8 @@ fn addresses<'a>(
     route.parents.iter().flat_map(|parent| {
         let gateway = tag.gateways.get(&parent.gateway);
         let port = gateway.and_then(|it| Some(it.summary.listeners.get(&parent.listener)?.port));
-        let keys = parent.hosts.iter().map(|it| host_key(Some(it)));
-        keys.chain(parent.hosts.is_empty().then_some(""))
-            .map(move |key| (parent.gateway.as_str(), port, key))
+        parent
+            .host_patterns()
+            .map(move |host| (parent.gateway.as_str(), port, host_key(host)))
     })
 }

@@ -151,7 +151,8 @@ fn selects_alike(stored: &TagIndex, old: &Route, new: &Route) -> bool {
     let attaches_alike = old.parents.len() == new.parents.len()
         && old.parents.iter().zip(&new.parents).all(|(old, new)| {
             let gateway = stored.gateways.get(&old.gateway);
-            let host = gateway.and_then(|it| it.listeners.get(&old.listener)?.as_deref());
+            let host =
+                gateway.and_then(|it| it.summary.listeners.get(&old.listener)?.host.as_deref());
             (&old.gateway, &old.listener) == (&new.gateway, &new.listener)
                 && served_hosts(old, host).eq(served_hosts(new, host))
         });

@@ -1,5 +1,7 @@
 //! Finds the problems of a tag, a gateway or a route. Each has at most one for each reason.
 
+use std::collections::BTreeSet;
+
 use tidegate_model::gateway::{Problem, Reason, Route, RouteObject, Rule, host_intersection};
 use tidegate_telemetry::clock::now_ms;
 
@@ -10,6 +12,7 @@ use super::{
 use crate::{
     consents::{ConsentingApi, Consents},
     index::{GatewayEntry, RouteEntry, TagIndex, Version},
+    served_hosts::served_hosts,
 };
 
 const PROBLEMS_MAX: usize = 4;
@@ -150,12 +153,12 @@ impl TagStatus<'_> {
                         "parents[{index}]: the gateway {name:?} does not exist"
                     ));
                 };
-                let Some(host) = gateway.listeners.get(listener) else {
+                let Some(found) = gateway.summary.listeners.get(listener) else {
                     return Some(format!(
                         "parents[{index}]: the gateway {name:?} has no listener {listener:?}"
                     ));
                 };
-                let host = host.as_deref().filter(|_| !parent.hosts.is_empty())?;
+                let host = found.host.as_deref().filter(|_| !parent.hosts.is_empty())?;
                 let is_disjoint = parent
                     .hosts
                     .iter()
@@ -177,8 +180,14 @@ impl TagStatus<'_> {
             Some(namespace) => format!("the namespace {namespace:?}"),
             None => "another namespace".to_owned(),
         };
+        let parents = entry.object.still_served(index).iter();
+        let hosts = BTreeSet::from_iter(parents.flat_map(|it| served_hosts(it, None)));
+        let rest = match hosts.is_empty() {
+            true => String::new(),
+            false => format!("; it still serves {}", Vec::from_iter(hosts).join(", ")),
+        };
         Some(format!(
-            "{}: it is suspended, because it overlaps an earlier rule or reservation of {other} without consent",
+            "{}: it is suspended, because it overlaps an earlier rule or reservation of {other} without consent{rest}",
             label(index, rule)
         ))
     }

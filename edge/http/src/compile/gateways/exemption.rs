@@ -68,7 +68,7 @@ impl<'a> Exemptions<'a> {
     }
 
     /// Whether a reserved match leaves the request to the selected rule, whose namespace its API does not allow.
-    pub(super) fn apply_to(&self, reserved: &Candidate) -> bool {
+    pub(super) fn is_exempt_from(&self, reserved: &Candidate) -> bool {
         let inherited = reserved
             .rule
             .sequence

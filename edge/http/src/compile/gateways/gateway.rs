@@ -8,10 +8,7 @@ use std::{
 use tidegate_edge_core::data_plane::LoadedGateway;
 use tidegate_model::gateway::host_key;
 
-use super::{
-    port::{CompiledPort, Edit},
-    route::Attachment,
-};
+use super::{listener::Edit, port::CompiledPort, route::Attachment};
 use crate::compile::ServedApi;
 
 #[derive(Clone, Debug)]
@@ -52,17 +49,28 @@ impl CompiledGateway {
         self.keyless.api.id.as_str()
     }
 
-    /// Adds or removes a Route. The port of a listener that does not exist is unknown, so its protected rules guard all ports.
+    /// Adds or removes a Route. Its protected rules also guard the ports that its listeners have left.
     pub(super) fn edit(&mut self, edit: Edit, route: &Attachment) {
+        let is_reserved = route
+            .candidates
+            .first()
+            .is_some_and(|it| it.rule.route.is_reserved);
         for listener in &route.listeners {
             let known = self.listeners.get(&*listener.name);
-            let key = known.map(|it| it.1.as_str());
-            let numbers = known.map_or(0..=u16::MAX, |it| it.0..=it.0);
-            let own_host = listener.hosts.is_empty().then_some(key.unwrap_or_default());
-            for (_, port) in self.ports.range_mut(numbers) {
-                let hosts = listener.hosts.iter().map(|it| host_key(Some(it.as_str())));
-                for host in hosts.chain(own_host) {
-                    port.edit(edit, key, host, &route.candidates);
+            // A listener that does not exist may have been renamed on any port. A reservation needs only the ports that it had.
+            let guards_all = known.is_none() && (!is_reserved || listener.ports.is_empty());
+            let candidates = route.candidates.iter().filter(|it| {
+                let names = it.rule.listeners.as_ref();
+                names.is_none_or(|names| names.iter().any(|name| **name == *listener.name))
+            });
+            for (number, port) in &mut self.ports {
+                let key = known.filter(|it| it.0 == *number).map(|it| it.1.as_str());
+                if key.is_some() || guards_all || listener.ports.contains(number) {
+                    let hosts = listener.hosts.iter().map(|it| host_key(Some(it.as_str())));
+                    let own_host = listener.hosts.is_empty().then_some(key.unwrap_or_default());
+                    for host in hosts.chain(own_host) {
+                        port.edit(edit, key, host, candidates.clone());
+                    }
                 }
             }
         }

@@ -1,6 +1,6 @@
 //! The conditions of one match, and the request that they test.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
 
 use http::{
     HeaderName, Method,
@@ -9,7 +9,7 @@ use http::{
 use regex::Regex;
 use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_edge_transport::message::RequestParts;
-use tidegate_model::gateway::{Match, Rule, ValueMatch, compile_regex};
+use tidegate_model::gateway::{Match, Rule, ValueMatch, compile_regex, host_keys};
 
 use super::path::{PathMatcher, RequestPath};
 
@@ -74,6 +74,8 @@ enum Condition {
     MethodOrPreflight(Method),
     Header(HeaderName, Expected),
     Query(Box<str>, Expected),
+    /// The host keys that a suspended rule still serves.
+    Host(Arc<BTreeSet<String>>),
 }
 
 #[derive(Clone, Debug)]
@@ -113,6 +115,17 @@ impl Matcher {
         })
     }
 
+    /// Returns a matcher that also requires a host with one of these keys.
+    pub(super) fn on_hosts(&self, keys: &Arc<BTreeSet<String>>) -> Self {
+        let conditions = self.conditions.iter().cloned();
+        Self {
+            path: self.path.clone(),
+            conditions: conditions
+                .chain([Condition::Host(Arc::clone(keys))])
+                .collect(),
+        }
+    }
+
     /// Tests a request for which an index has found the key of its path.
     pub(super) fn accepts(&self, input: &MatchInput<'_>, comparison: Comparison) -> bool {
         let holds = |comparison| self.conditions.iter().all(|it| it.holds(input, comparison));
@@ -141,7 +154,7 @@ impl Matcher {
             .iter()
             .find_map(|condition| match condition {
                 Condition::Method(method) | Condition::MethodOrPreflight(method) => Some(method),
-                Condition::Header(..) | Condition::Query(..) => None,
+                Condition::Header(..) | Condition::Query(..) | Condition::Host(_) => None,
             })
     }
 }
@@ -154,6 +167,7 @@ impl Condition {
             Self::MethodOrPreflight(method) => {
                 input.has_method(method, comparison) || input.is_preflight_for(method)
             }
+            Self::Host(keys) => host_keys(input.host).any(|it| keys.contains(it)),
             Self::Header(name, expected) => {
                 let values = || parts.headers.find_all(name).map(String::from_utf8_lossy);
                 expected.accepts(values(), comparison)

@@ -6,12 +6,15 @@ mod gateway;
 mod groups;
 mod host_index;
 mod keyless;
+mod listener;
 mod matcher;
 mod method_override;
 mod path;
 mod path_override;
 mod port;
 mod route;
+mod scope;
+mod search;
 mod sequence;
 mod set;
 

@@ -123,15 +123,15 @@ impl PathMatcher {
 
     /// Whether an index would find its [key](Self::key) for a path.
     pub(super) fn has_key_of(&self, path: &RequestPath<'_>) -> bool {
-        self.continues(self.key().1, &path.folded)
+        self.matches_from(self.key().1, &path.folded)
     }
 
     fn may_contain(&self, path: &str) -> bool {
-        self.continues(&self.start, path)
+        self.matches_from(&self.start, path)
     }
 
     /// Whether `path` begins with `start`, and its kind allows the rest.
-    fn continues(&self, start: &str, path: &str) -> bool {
+    fn matches_from(&self, start: &str, path: &str) -> bool {
         path.strip_prefix(start)
             .is_some_and(|rest| match self.kind {
                 PathKind::Exact => rest.is_empty(),

@@ -13,7 +13,7 @@ use tidegate_model::{
     gateway::{Parent, PortProtocol, Precedence, Rank, RouteObject, Rule, keyless_api_id},
 };
 
-use super::{matcher::Matcher, sequence::Sequence};
+use super::{matcher::Matcher, scope::scoped_rules, sequence::Sequence};
 use crate::compile::rule::{RuleAction, RuleContext, Upstreams};
 
 /// What the rules of a Route share.
@@ -45,6 +45,8 @@ pub(crate) struct CompiledRule {
     pub(crate) action: RuleAction,
     /// Whether it sends clients to the same URL with HTTPS, and so takes no request from the rules of other listeners.
     pub(super) only_redirects_to_https: bool,
+    /// The only listeners that get the rule, if it is the part of a suspended rule that still serves.
+    pub(super) listeners: Option<Box<[String]>>,
 }
 
 /// One match of a rule.
@@ -73,6 +75,8 @@ pub(super) struct AttachedListener {
     pub(super) name: Box<str>,
     /// Empty for the listener's own host.
     pub(super) hosts: Box<[String]>,
+    /// See [`RouteObject::ports`].
+    pub(super) ports: Box<[u16]>,
 }
 
 #[derive(Debug)]
@@ -149,6 +153,7 @@ impl Attachment {
                 api: rule.api.clone(),
                 action: RuleAction::failing(Arc::clone(rule.action.label()), cause),
                 only_redirects_to_https: false,
+                listeners: rule.listeners.clone(),
             });
         }
         failing
@@ -165,7 +170,7 @@ struct Compiler<'a> {
 impl Compiler<'_> {
     fn attachments(&mut self) -> Box<[Attachment]> {
         let (object, mut by_gateway) = (self.object, BTreeMap::<&str, Vec<_>>::new());
-        for Parent {
+        for parent @ Parent {
             gateway,
             listener,
             hosts,
@@ -177,6 +182,7 @@ impl Compiler<'_> {
                 .push(AttachedListener {
                     name: listener.as_str().into(),
                     hosts: hosts.iter().map(|it| it.to_ascii_lowercase()).collect(),
+                    ports: object.ports_of(parent).collect(),
                 });
         }
         let attachments = by_gateway
@@ -197,8 +203,11 @@ impl Compiler<'_> {
         };
         let keyless = keyless_api_id(gateway_id);
         let sequence = Arc::new(Sequence::compile(&object.sequence, gateway_id));
-        for (index, rule) in object.route.rules.iter().enumerate() {
-            let named = rule.api.as_ref().map(|_| object.api_of(rule));
+        for (index, rule, scope) in scoped_rules(object, gateway_id) {
+            let named = rule.api.as_ref().map(|name| match scope {
+                Some(_) => object.apis.get(name),
+                None => object.api_of(rule),
+            });
             let name = rule.name.clone().unwrap_or_else(|| index.to_string());
             let context = RuleContext {
                 label: format!("{}/{name}", self.info.id).into(),
@@ -223,11 +232,15 @@ impl Compiler<'_> {
                 api,
                 action,
                 only_redirects_to_https: only_redirects_to_https(rule),
+                listeners: scope.as_ref().map(|it| it.listeners.clone()),
             });
             for (matcher, precedence, number) in matchers {
                 let (position, rule) = (candidates.len(), Arc::clone(&rule));
                 candidates.push(Arc::new(Candidate {
-                    matcher,
+                    matcher: match &scope {
+                        Some(scope) => matcher.on_hosts(&scope.hosts),
+                        None => matcher,
+                    },
                     precedence,
                     number,
                     position,

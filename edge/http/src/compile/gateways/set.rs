@@ -17,7 +17,7 @@ use super::{
     gateway::CompiledGateway,
     groups::Groups,
     keyless,
-    port::Edit,
+    listener::Edit,
     route::{CompiledRoute, RouteContext},
 };
 use crate::compile::{CompiledSnapshot, rule::Upstreams};

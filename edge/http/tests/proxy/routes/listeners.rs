@@ -86,3 +86,31 @@ fn a_detached_rule_stops_no_redirect_to_https() {
     edge.set_listeners(&json!([{"name": "new"}]));
     assert_eq!(edge.winner("GET /orders", &[]), "upgrade");
 }
+
+#[test]
+fn a_rule_guards_the_port_that_its_listener_has_left() {
+    for (listener, is_reserved, port, expected) in [
+        ("web", false, 80, "404"),
+        ("web", true, 80, "404"),
+        ("web", true, 82, "rest"),
+        ("renamed", true, 80, "404"),
+        ("renamed", true, 81, "rest"),
+        ("renamed", false, 81, "404"),
+    ] {
+        let edge = beside("blog");
+        let ports = json!([{"gateway": "eu.main", "listener": "web", "ports": [port]}]);
+        let object = json!({"route": orders(), "apis": {"orders": "orders"}, "reserved": is_reserved, "ports": ports});
+        assert!(edge.put_object("eu.shop", &object).is_empty());
+        edge.set_ports(&json!([
+            {"port": 80, "listeners": [{"name": "new"}]},
+            {"port": 81, "listeners": [{"name": listener}]},
+        ]));
+        assert_eq!(
+            edge.winner("GET /orders", &[]),
+            expected,
+            "{listener} {object}"
+        );
+        edge.change(|it| it.routes.remove("eu.shop"));
+        assert_eq!(edge.winner("GET /orders", &[]), "rest");
+    }
+}

@@ -128,6 +128,8 @@ fn a_reservation_serves_nothing_and_holds_back_only_other_namespaces() {
         "eu.blog",
         &route("blog", json!([rule("blog", prefix("/old/7"))])),
     );
+    assert_eq!(edge.winner("GET /old/7", &[]), "rest");
+    edge.set_rules(json!([]));
     assert_eq!(edge.winner("GET /old/7", &[]), "404");
     edge.set_apis(&apis([consenting("orders", &["typo"])]));
     assert_eq!(edge.winner("GET /old/7", &[]), "404");
@@ -142,4 +144,57 @@ fn a_suspended_rule_does_not_run_its_api() {
     suspended["suspended"] = json!(true);
     edge.set_rules(json!([suspended]));
     assert_eq!(edge.winner("GET /", &[]), "500");
+}
+
+#[test]
+fn a_rule_without_consent_displaces_no_rule_that_has_it() {
+    let edge = protecting_orders();
+    edge.set_apis(&apis([consenting("orders", &["shop", "docs"])]));
+    edge.put(
+        "eu.docs",
+        &route("docs", json!([rule("docs", prefix("/shop/orders/docs"))])),
+    );
+    edge.put(
+        "eu.blog",
+        &route(
+            "blog",
+            json!([rule("blog", json!({"path": {"regex": ".*"}}))]),
+        ),
+    );
+    let requests = [
+        "GET /shop/orders/docs",
+        "GET /shop/orders/health",
+        "GET /shop/orders/7",
+        "GET /shop//orders/docs",
+    ];
+    assert_eq!(
+        requests.map(|it| edge.winner(it, &[])),
+        ["docs", "health", "orders", "404"]
+    );
+}
+
+#[test]
+fn a_partly_suspended_rule_serves_only_the_listed_hosts_and_listeners() {
+    let edge = protecting_orders();
+    let mut suspended = under("orders", rule("orders", prefix("/old")));
+    suspended["suspended"] = json!(true);
+    let route = route(
+        "shop",
+        json!([suspended, rule("health", prefix("/old/health"))]),
+    );
+    for (listener, host, expected) in [
+        ("web", "gateway.test", "orders"),
+        ("web", "*.test", "orders"),
+        ("web", "other.test", "500"),
+        ("other", "gateway.test", "500"),
+    ] {
+        let parents = json!([{"gateway": "eu.main", "listener": listener, "hosts": [host]}]);
+        let partial = json!([{"rules": [0], "parents": parents}]);
+        edge.put_object(
+            "eu.old",
+            &json!({"route": route, "apis": {"orders": "orders"}, "partial": partial}),
+        );
+        let found = ["GET /old", "GET /old/health"].map(|it| edge.winner(it, &[]));
+        assert_eq!(found, [expected, "health"], "{listener} {host}");
+    }
 }

@@ -26,7 +26,9 @@ pub use filters::{
 pub use hosts::{host_intersection, host_key, host_keys, host_matches};
 pub use kinds::{GATEWAY, GATEWAY_KIND, ROUTE, ROUTE_KIND};
 pub use matches::{GrpcLengths, Match, PathMatch, Precedence, ValueMatch, compile_regex};
-pub use objects::{KEYLESS_API_PREFIX, RouteObject, keyless_api, keyless_api_id};
+pub use objects::{
+    KEYLESS_API_PREFIX, ListenerPorts, PartialSuspension, RouteObject, keyless_api, keyless_api_id,
+};
 pub use overlap::{Overlap, overlaps};
 pub use ports::{
     ClientValidation, GATEWAYS_PER_TAG, Gateway, GatewayListener, LISTENERS_MAX, PORTS_MAX, Port,

@@ -64,11 +64,7 @@ fn compare_hosts(one: &Route, other: &Route) -> Option<Ordering> {
 fn hosts(route: &Route) -> Hosts<'_> {
     let mut found = Hosts::new();
     for parent in &route.parents {
-        let keys = parent
-            .hosts
-            .iter()
-            .map(|host| host_key(Some(host.as_str())));
-        let keys = keys.chain(parent.hosts.is_empty().then_some(""));
+        let keys = parent.host_patterns().map(host_key);
         found.extend(keys.map(|key| (parent.gateway.as_str(), key)));
     }
     found

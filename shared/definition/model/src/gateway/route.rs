@@ -119,6 +119,20 @@ manifest_structs! {
     }
 }
 
+impl Parent {
+    /// Returns whether both parents name the same listener.
+    #[must_use]
+    pub fn has_listener_of(&self, other: &Self) -> bool {
+        self.gateway == other.gateway && self.listener == other.listener
+    }
+
+    /// Returns its hosts, or only `None`, which is any host.
+    pub fn host_patterns(&self) -> impl Iterator<Item = Option<&str>> {
+        let hosts = self.hosts.iter().map(|it| Some(it.as_str()));
+        hosts.chain(self.hosts.is_empty().then_some(None))
+    }
+}
+
 impl Route {
     /// Reads and validates a `spec` or a canonical document. Hosts become lower case, and methods upper case.
     ///

@@ -13,9 +13,9 @@ pub type HostNumbers = BTreeMap<String, BTreeMap<String, u64>>;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SequenceNumbers {
-    /// Those of its hosts.
+    /// The numbers of its hosts.
     pub hosts: HostNumbers,
-    /// That of each match of each rule.
+    /// The number of each match of each rule.
     pub matches: Vec<Vec<u64>>,
     /// Empty unless the route is a reservation.
     #[serde(skip_serializing_if = "Vec::is_empty")]

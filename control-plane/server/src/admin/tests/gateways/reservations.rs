@@ -1,11 +1,10 @@
 //! A deleted or edited route keeps its protected requests for a time.
 
 use serde_json::{Value, json};
-use tidegate_control_admin_gateways::update_references;
 use tidegate_proto::admin::v1::ApplyRequest;
 
 use super::fixture::{
-    assert_nothing_expires, consenting, edge, gateway, is_bound, object, route, status,
+    assert_nothing_expires, consenting, edge, expire, gateway, is_bound, object, route, status,
     with_gateway,
 };
 use crate::admin::tests::{
@@ -36,18 +35,6 @@ fn after_deletion() -> Cluster {
         cluster.apply(ADMIN, &[document], request).unwrap();
     }
     cluster
-}
-
-fn expire(cluster: &mut Cluster) {
-    assert!(update_references(&cluster.state, 0).unwrap().ops.is_empty());
-    let write = update_references(&cluster.state, u64::MAX).unwrap();
-    cluster.commit(ADMIN, write).unwrap();
-    assert!(
-        update_references(&cluster.state, u64::MAX)
-            .unwrap()
-            .ops
-            .is_empty()
-    );
 }
 
 #[test]

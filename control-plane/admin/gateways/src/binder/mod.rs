@@ -1,22 +1,22 @@
 //! Binds the rules of routes to their APIs, and publishes the result.
 
+mod conflicts;
+mod reservations;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
-use tidegate_model::{
-    ErrorCode,
-    gateway::{Route, RouteObject},
-};
-use tidegate_state::{Collection as _, DocumentRecord, ResourceKind, key};
+use tidegate_model::gateway::{Route, RouteObject};
+use tidegate_state::{Collection as _, DocumentRecord};
 
+use self::conflicts::Added;
 use crate::{
-    binding::{Binding, BoundRoute, Cause, LAST, Numbers},
+    binding::{Binding, BoundRoute, Cause, NEXT, Numbers},
     index::RouteEntry,
-    protection::{Denials, Requirements},
+    ports,
     references::Resolver,
-    reservation,
-    routes_by_host::{RoutesByHost, is_protected},
+    routes_by_host::RoutesByHost,
     stored::{self, ROUTE_LOCKS, ROUTES, publish_op, tag_of},
 };
 
@@ -47,46 +47,6 @@ impl<'a> Binder<'a> {
             sequence: 0,
             write: PreparedWrite::default(),
         }
-    }
-
-    /// Begins, reduces or ends the reservation of a deleted route.
-    pub(crate) fn reserve(&mut self, id: &str) -> Result<(), AdminError> {
-        let Some(entry) = self.resolver.index.route(id) else {
-            return Ok(());
-        };
-        self.lock(id)?;
-        let is_awaited = self.resolver.is_awaited(id, &entry.object);
-        let remainder = reservation::remainder(self.resolver, entry, is_awaited);
-        if remainder.is_none() {
-            self.release(id, entry)?;
-        }
-        self.set(id, remainder);
-        Ok(())
-    }
-
-    /// Keeps only the former names of renamed APIs, which the manifest of the route may still have.
-    fn release(&mut self, id: &str, entry: &RouteEntry) -> Result<(), AdminError> {
-        let (resolver, environment) = (self.resolver, self.resolver.environment);
-        if entry.object.reserved {
-            self.write.ops.push(ROUTE_LOCKS.delete_op(environment, id));
-        }
-        let (mut binding, mut owners) = (Binding::default(), Vec::new());
-        for (name, api) in &entry.object.apis {
-            if resolver.allows(api, &entry.object.route)
-                && resolver.api(name, None)?.as_ref() != Some(api)
-            {
-                binding.apis.insert(name.clone(), Some(api.clone()));
-                owners.push(key::resource(ResourceKind::Api, environment, api));
-            }
-        }
-        if !owners.is_empty() && stored::edited_route(id).is_none() {
-            let record = DocumentRecord {
-                owners,
-                ..record(id, &binding)
-            };
-            self.write.ops.push(ROUTE_LOCKS.put_op(environment, record));
-        }
-        Ok(())
     }
 
     /// Binds as many of these stored routes again as fit into one write. The leader does the rest.
@@ -154,81 +114,28 @@ impl<'a> Binder<'a> {
                 self.reserve_dropped(id);
             }
         }
-        for (id, was_suspended) in added {
-            let denials = self.denials(id, first_new, cause);
-            let mut new = denials.new.iter().filter(|_| cause == Cause::Stored);
-            if let Some((rule, (other, reason))) = new.find(|it| !was_suspended.contains(it.0)) {
-                let whose = match self.current(other).is_some_and(|it| it.object.reserved) {
-                    true => "that are still reserved for the",
-                    false => "of the",
-                };
-                let other = stored::edited_route(other).unwrap_or(other.as_str());
-                let message = format!(
-                    "rules[{rule}] of the route {id:?} may match requests {whose} route {other:?}, {reason}"
-                );
-                return Err(AdminError::precondition(
-                    ErrorCode::ProtectedRequests,
-                    message,
-                ));
-            }
-            if !denials.rules.is_empty() {
-                self.suspend(id, denials.rules.into_keys());
-            }
-            // Again, for the rules that are now suspended.
-            self.reserve_dropped(id);
-            self.release_resumed(id)?;
-        }
-        Ok(())
-    }
-
-    fn suspend(&mut self, id: &str, rules: impl Iterator<Item = usize>) {
-        let Some(Some((object, binding))) = self.written.get_mut(id) else {
-            return;
-        };
-        for rule in rules {
-            object.route.rules[rule].suspended = true;
-            binding.matches[rule].fill(LAST);
-        }
-        if let Some(before) = self.resolver.index.route(id)
-            && before.object.route.namespace == object.route.namespace
-        {
-            let kept = BoundRoute { object, binding }.inherit_suspended(before.bound());
-            binding.inherited.extend(kept);
-        }
-    }
-
-    /// Reserves the protected requests that a written route has lost.
-    fn reserve_dropped(&mut self, id: &str) {
-        let versions = self.resolver.index.route(id).zip(self.current(id));
-        let dropped =
-            versions.and_then(|(old, new)| reservation::dropped(self.resolver, old, new.object));
-        if dropped.is_some() {
-            self.set(&stored::id_of_edit(id, self.sequence), dropped);
-        }
-    }
-
-    /// Ends the reservations of a written route whose requests it serves again.
-    fn release_resumed(&mut self, route: &str) -> Result<(), AdminError> {
-        let resolver = self.resolver;
-        for (id, entry) in reservation::of_edits(resolver.index, route) {
-            let is_resumed = self
-                .current(route)
-                .is_some_and(|it| reservation::dropped(resolver, entry, it.object).is_none());
-            if is_resumed && self.current(id).is_some() {
-                self.release(id, entry)?;
-                self.set(id, None);
-            }
+        for (id, added) in &added {
+            self.resolve_conflicts(id, added, first_new, cause)?;
         }
         Ok(())
     }
 
     /// Returns the write, which conflicts with any other that changes routes of the same tags.
-    pub(crate) fn finish(self) -> PreparedWrite {
+    pub(crate) fn finish(mut self) -> PreparedWrite {
         let (environment, mut write) = (self.resolver.environment, self.write);
         for (id, written) in self.written {
-            let Some((mut object, binding)) = written else {
+            let Some((mut object, mut binding)) = written else {
                 continue;
             };
+            let next = self.sequence + 1;
+            for number in binding
+                .matches
+                .iter_mut()
+                .flatten()
+                .filter(|it| **it == NEXT)
+            {
+                (*number, self.sequence) = (next, next);
+            }
             let (id, binding) = (id.as_str(), &binding);
             object.sequence = BoundRoute {
                 object: &object,
@@ -269,14 +176,14 @@ impl<'a> Binder<'a> {
         Ok(())
     }
 
-    /// Adds a route with no rule suspended. Returns the positions of those that were, or that its manifest marks so.
+    /// Adds a route with no rule suspended.
     fn add(
         &mut self,
         id: &str,
         route: Route,
         numbers: Numbers,
         cause: Cause,
-    ) -> Result<BTreeSet<usize>, AdminError> {
+    ) -> Result<Added, AdminError> {
         let Resolver {
             state,
             environment,
@@ -286,7 +193,7 @@ impl<'a> Binder<'a> {
         let known = ROUTE_LOCKS.get(state, environment, id)?;
         let known = known.map(|it| decode::<Binding>(&it.value)).transpose()?;
         let mut known = known.unwrap_or_default();
-        for (_, reserved) in reservation::of_edits(index, id) {
+        for (_, reserved) in index.reservations_of_edits(id) {
             for (name, api) in &reserved.binding.apis {
                 known
                     .apis
@@ -309,6 +216,7 @@ impl<'a> Binder<'a> {
             let mut rules = before.iter().flat_map(|it| &it.object.route.rules);
             rule.suspended |= rules.any(|it| it.suspended && it.matches == rule.matches);
         }
+        object.ports = ports::record(self.resolver, &object.route, before.map(|it| it.object));
         binding.number(&object.route, before, numbers, cause);
         let mut suspended = BTreeSet::new();
         for (position, rule) in object.route.rules.iter_mut().enumerate() {
@@ -320,7 +228,10 @@ impl<'a> Binder<'a> {
         };
         binding.inherited = bound.inherit(&predecessors);
         self.set(id, Some((object, binding)));
-        Ok(suspended)
+        Ok(Added {
+            was_suspended: suspended,
+            was_superseded: predecessors.iter().any(|it| it.is_superseded()),
+        })
     }
 
     fn set(&mut self, id: &str, route: Option<(RouteObject, Binding)>) {
@@ -336,26 +247,6 @@ impl<'a> Binder<'a> {
                 .map(|(object, binding)| BoundRoute { object, binding }),
             None => self.resolver.index.route(id).map(RouteEntry::bound),
         }
-    }
-
-    fn denials(&self, id: &str, first_new: u64, cause: Cause) -> Denials {
-        let Some(own) = self.current(id).filter(|it| is_protected(&it.object.route)) else {
-            return Denials::default();
-        };
-        let route = &own.object.route;
-        let tag = self.resolver.index.tags.get(&route.tag);
-        let mut ids = tag.map(|it| it.by_host.rivals(route)).unwrap_or_default();
-        ids.retain(|it| !self.written.contains_key(*it));
-        ids.extend(self.by_host.rivals(route));
-        let others = Vec::from_iter(
-            ids.into_iter()
-                .filter_map(|it| Some((it, self.current(it)?))),
-        );
-        Requirements::of(own, &others, first_new).denials(
-            own,
-            self.resolver.consents,
-            (cause == Cause::Stored).then_some(first_new),
-        )
     }
 }
 
