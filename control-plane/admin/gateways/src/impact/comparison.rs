@@ -227,7 +227,11 @@ impl Comparison<'_, '_> {
         after: &[(&'r str, &'r Route)],
         budget: &mut usize,
     ) -> Result<Option<(FindingKind, String)>, AdminError> {
-        for &(_, route) in after {
+        // Only the protected rules of `namespace` give findings, so the size of other teams' routes must cost nothing.
+        let relevant = after
+            .iter()
+            .filter(|it| rule.api.is_some() || it.1.namespace == namespace);
+        for &(_, route) in relevant {
             let opposite = route
                 .rules
                 .iter()
