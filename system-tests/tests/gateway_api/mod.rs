@@ -4,4 +4,5 @@ mod clusters;
 mod conformance;
 mod fixture;
 mod guide;
+mod listeners;
 mod manifests;
