@@ -9,7 +9,7 @@ use tidegate_model::gateway::{
     Parent, PartialSuspension, RouteObject, Rule, host_key, host_matches,
 };
 
-use crate::{protection::Denials, seniority::covers};
+use crate::protection::Denials;
 
 /// The different lists of parents in one route, which bound the size of its object. Further rules are suspended on all hosts.
 const LISTS_MAX: usize = 4;
@@ -72,22 +72,14 @@ pub(crate) fn was_serving(before: &RouteObject, rule: &Rule) -> bool {
         })
 }
 
-/// Returns the position of the reserved rule that has the API and all requests of a `rule` of `object`.
+/// Returns the position of the reserved rule that has the API and all matches of a `rule` of `object`. A wider match does not count,
+/// because a narrower one has more precedence, and may need other consents.
 fn covering_rule(reserved: &RouteObject, object: &RouteObject, rule: &Rule) -> Option<usize> {
-    let (api, matches) = (
-        object.apis.get(rule.api.as_ref()?)?,
-        rule.effective_matches(),
-    );
-    let is_covering = |wide: &Rule| {
-        reserved.api_of(wide) == Some(api)
-            && matches
-                .iter()
-                .all(|one| wide.matches.iter().any(|it| covers(it, &[one])))
-    };
-    let rules = || reserved.route.rules.iter();
-    // A wider rule of the same route may lack consents that this one does not need.
-    let same = rules().position(|it| it.matches == *matches && is_covering(it));
-    same.or_else(|| rules().position(is_covering))
+    let api = object.apis.get(rule.api.as_ref()?)?;
+    let matches = rule.effective_matches();
+    reserved.route.rules.iter().position(|old| {
+        reserved.api_of(old) == Some(api) && matches.iter().all(|it| old.matches.contains(it))
+    })
 }
 
 /// Returns a parent of `object` with only the hosts that are `reserved` on its port, and not denied.

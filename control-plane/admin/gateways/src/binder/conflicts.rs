@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::ErrorCode;
 
-use super::Binder;
+use super::write::Binder;
 use crate::{
     binding::{BoundRoute, Cause, LAST},
     partial,

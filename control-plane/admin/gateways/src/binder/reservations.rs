@@ -3,7 +3,7 @@
 use tidegate_control_admin_core::AdminError;
 use tidegate_state::{Collection as _, DocumentRecord, ResourceKind, key};
 
-use super::{Binder, record};
+use super::write::{Binder, record};
 use crate::{
     binding::Binding,
     index::RouteEntry,

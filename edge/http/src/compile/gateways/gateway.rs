@@ -60,8 +60,8 @@ impl CompiledGateway {
             // A listener that does not exist may have been renamed on any port. A reservation needs only the ports that it had.
             let guards_all = known.is_none() && (!is_reserved || listener.ports.is_empty());
             let candidates = route.candidates.iter().filter(|it| {
-                let names = it.rule.listeners.as_ref();
-                names.is_none_or(|names| names.iter().any(|name| **name == *listener.name))
+                let scope = it.rule.scope.as_ref();
+                scope.is_none_or(|scope| scope.has_listener(&listener.name))
             });
             for (number, port) in &mut self.ports {
                 let key = known.filter(|it| it.0 == *number).map(|it| it.1.as_str());

@@ -1,6 +1,6 @@
 //! The conditions of one match, and the request that they test.
 
-use std::{borrow::Cow, collections::BTreeSet, sync::Arc};
+use std::{borrow::Cow, sync::Arc};
 
 use http::{
     HeaderName, Method,
@@ -9,9 +9,12 @@ use http::{
 use regex::Regex;
 use tidegate_edge_core::compile::{ApiRejection, rejection};
 use tidegate_edge_transport::message::RequestParts;
-use tidegate_model::gateway::{Match, Rule, ValueMatch, compile_regex, host_keys};
+use tidegate_model::gateway::{Match, Rule, ValueMatch, compile_regex};
 
-use super::path::{PathMatcher, RequestPath};
+use super::{
+    path::{PathMatcher, RequestPath},
+    scope::Scope,
+};
 
 /// A request, with one interpretation of its path and its method.
 pub(crate) struct MatchInput<'r> {
@@ -74,8 +77,8 @@ enum Condition {
     MethodOrPreflight(Method),
     Header(HeaderName, Expected),
     Query(Box<str>, Expected),
-    /// The host keys that a suspended rule still serves.
-    Host(Arc<BTreeSet<String>>),
+    /// The hosts that a suspended rule still serves.
+    Host(Arc<Scope>),
 }
 
 #[derive(Clone, Debug)]
@@ -115,13 +118,13 @@ impl Matcher {
         })
     }
 
-    /// Returns a matcher that also requires a host with one of these keys.
-    pub(super) fn on_hosts(&self, keys: &Arc<BTreeSet<String>>) -> Self {
+    /// Returns a matcher that also requires a host of `scope`.
+    pub(super) fn on_hosts(&self, scope: &Arc<Scope>) -> Self {
         let conditions = self.conditions.iter().cloned();
         Self {
             path: self.path.clone(),
             conditions: conditions
-                .chain([Condition::Host(Arc::clone(keys))])
+                .chain([Condition::Host(Arc::clone(scope))])
                 .collect(),
         }
     }
@@ -167,7 +170,7 @@ impl Condition {
             Self::MethodOrPreflight(method) => {
                 input.has_method(method, comparison) || input.is_preflight_for(method)
             }
-            Self::Host(keys) => host_keys(input.host).any(|it| keys.contains(it)),
+            Self::Host(scope) => scope.has_host(input.host),
             Self::Header(name, expected) => {
                 let values = || parts.headers.find_all(name).map(String::from_utf8_lossy);
                 expected.accepts(values(), comparison)

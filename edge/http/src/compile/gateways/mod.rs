@@ -15,12 +15,13 @@ mod port;
 mod route;
 mod scope;
 mod search;
+mod selection;
 mod sequence;
 mod set;
 
 pub(crate) use self::{
     matcher::MatchInput,
-    port::Unmatched,
     route::{CompiledRule, RouteInfo, RuleApi},
+    selection::Unmatched,
     set::Gateways,
 };

@@ -13,7 +13,11 @@ use tidegate_model::{
     gateway::{Parent, PortProtocol, Precedence, Rank, RouteObject, Rule, keyless_api_id},
 };
 
-use super::{matcher::Matcher, scope::scoped_rules, sequence::Sequence};
+use super::{
+    matcher::Matcher,
+    scope::{Scope, scoped_rules},
+    sequence::Sequence,
+};
 use crate::compile::rule::{RuleAction, RuleContext, Upstreams};
 
 /// What the rules of a Route share.
@@ -45,8 +49,8 @@ pub(crate) struct CompiledRule {
     pub(crate) action: RuleAction,
     /// Whether it sends clients to the same URL with HTTPS, and so takes no request from the rules of other listeners.
     pub(super) only_redirects_to_https: bool,
-    /// The only listeners that get the rule, if it is the part of a suspended rule that still serves.
-    pub(super) listeners: Option<Box<[String]>>,
+    /// Set for the part of a suspended rule that still serves.
+    pub(super) scope: Option<Arc<Scope>>,
 }
 
 /// One match of a rule.
@@ -153,7 +157,7 @@ impl Attachment {
                 api: rule.api.clone(),
                 action: RuleAction::failing(Arc::clone(rule.action.label()), cause),
                 only_redirects_to_https: false,
-                listeners: rule.listeners.clone(),
+                scope: rule.scope.clone(),
             });
         }
         failing
@@ -232,13 +236,13 @@ impl Compiler<'_> {
                 api,
                 action,
                 only_redirects_to_https: only_redirects_to_https(rule),
-                listeners: scope.as_ref().map(|it| it.listeners.clone()),
+                scope: scope.clone(),
             });
             for (matcher, precedence, number) in matchers {
                 let (position, rule) = (candidates.len(), Arc::clone(&rule));
                 candidates.push(Arc::new(Candidate {
                     matcher: match &scope {
-                        Some(scope) => matcher.on_hosts(&scope.hosts),
+                        Some(scope) => matcher.on_hosts(scope),
                         None => matcher,
                     },
                     precedence,

@@ -198,3 +198,26 @@ fn a_partly_suspended_rule_serves_only_the_listed_hosts_and_listeners() {
         assert_eq!(found, [expected, "health"], "{listener} {host}");
     }
 }
+
+#[test]
+fn a_suspended_host_gives_a_served_wildcard_no_precedence() {
+    let edge = protecting_orders();
+    edge.set_apis(&apis([
+        consenting("orders", &["shop"]),
+        consenting("posts", &["*"]),
+    ]));
+    let mut suspended = under("posts", rule("blog", prefix("/")));
+    suspended["suspended"] = json!(true);
+    let mut route = route_on("web", &["gateway.test"], "blog", json!([suspended]));
+    let every_host = json!({"gateway": "eu.main", "listener": "web"});
+    route["parents"] = json!([route["parents"][0], every_host]);
+    let partial = json!([{"rules": [0], "parents": [every_host]}]);
+    edge.put_object(
+        "eu.blog",
+        &json!({"route": route, "apis": {"posts": "posts"}, "partial": partial}),
+    );
+    assert_eq!(
+        ["GET /shop/orders", "GET /"].map(|it| edge.winner(it, &[])),
+        ["orders", "500"]
+    );
+}

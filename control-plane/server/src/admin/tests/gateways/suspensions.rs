@@ -189,3 +189,15 @@ fn a_suspended_rule_serves_no_match_that_it_has_not_reserved() {
     cluster.draft("eu", &[wider]).unwrap();
     assert_eq!(still_served(&cluster, "b").concat(), "");
 }
+
+#[test]
+fn a_rule_that_is_marked_as_suspended_overtakes_no_protected_rule() {
+    let mut cluster = sharing(&[own("a", "/"), own("b", "/pay")]);
+    allow(&mut cluster, "b", "b");
+    let mut narrowed = own("a", "/pay/x");
+    narrowed["spec"]["rules"][0]["suspended"] = true.into();
+    cluster.draft("eu", &[narrowed]).unwrap();
+    settle(&mut cluster);
+    assert_eq!(bound(&cluster), [false, true]);
+    assert_eq!(still_served(&cluster, "a").concat(), "");
+}

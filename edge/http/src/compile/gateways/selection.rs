@@ -1,3 +1,5 @@
+//! Selects the rule for a request on one port of a Gateway.
+//!
 //! A rule bound to an API is *protected*: another namespace gets none of its requests without that API's consent, however
 //! specific its match or its listener is. They stay protected when its own listener is removed, or no longer gets them.
 
@@ -6,24 +8,71 @@ use std::{cell::LazyCell, ptr, sync::Arc};
 use tidegate_model::gateway::host_keys;
 use tidegate_policy::alternative_interpretations;
 
-use super::{CompiledPort, Unmatched};
-use crate::compile::gateways::{
+use super::{
     consent::{protects, shares_with},
     exemption::Exemptions,
     listener::Listener,
     matcher::MatchInput,
     method_override::method_overrides,
     path_override::path_overrides,
+    port::CompiledPort,
     route::{Candidate, CompiledRule, RuleApi},
     search::Search,
 };
+use crate::compile::CompiledSnapshot;
 
 /// The namespaces whose rules one reserved request passes over. Each costs another search.
 const SKIPPED_MAX: usize = 8;
 
+/// Why no rule serves a request.
+#[derive(Debug)]
+pub(crate) enum Unmatched {
+    NotFound,
+    /// Its TLS session belongs to another listener.
+    Misdirected,
+    /// A backend may read it as a request of another API. This is the label of the rule that names an API.
+    Ambiguous(Arc<str>),
+    /// A protected rule keeps it from other rules, but cannot serve it. This is the label of that rule.
+    Reserved(Arc<str>),
+}
+
 impl CompiledPort {
+    /// Returns the rule for a request, and the length of the prefix that it has matched. `server_name` is `None` without TLS,
+    /// and empty without SNI.
+    pub(crate) fn select(
+        &self,
+        input: &MatchInput<'_>,
+        server_name: Option<&str>,
+        apis: &CompiledSnapshot,
+    ) -> Result<(&CompiledRule, usize), Unmatched> {
+        let listener = self.listener(input.host).ok_or(Unmatched::NotFound)?;
+        if let Some(name) = server_name
+            && self
+                .listener(name)
+                .is_none_or(|it| !Arc::ptr_eq(it, listener))
+        {
+            return Err(Unmatched::Misdirected);
+        }
+        let search = Search {
+            input,
+            apis,
+            selected: None,
+            is_exempt_from: &|_| false,
+            skipped: &[],
+        };
+        let found = match self.protected {
+            0 => listener.find(search, |_| true).ok_or(Unmatched::NotFound)?,
+            _ => self.find_unreserved(listener, search)?,
+        };
+        Ok((&*found.rule, found.matcher.path.prefix_len()))
+    }
+
+    fn listener(&self, host: &str) -> Option<&Arc<Listener>> {
+        host_keys(host).find_map(|key| self.listeners.get(key))
+    }
+
     /// Returns the best match that may have the request. A rule from which it is reserved hides no other rule.
-    pub(super) fn find_unreserved<'p>(
+    fn find_unreserved<'p>(
         &'p self,
         listener: &'p Listener,
         search: Search<'_>,
