@@ -68,7 +68,10 @@ impl CompiledGateway {
                 if key.is_some() || guards_all || listener.ports.contains(number) {
                     let hosts = listener.hosts.iter().map(|it| host_key(Some(it.as_str())));
                     let own_host = listener.hosts.is_empty().then_some(key.unwrap_or_default());
-                    for host in hosts.chain(own_host) {
+                    // Such a Route was published while its listener had every host.
+                    let former =
+                        (listener.hosts.is_empty() && !listener.ports.is_empty()).then_some("");
+                    for host in hosts.chain(own_host).chain(former) {
                         port.edit(edit, key, host, candidates.clone());
                     }
                 }

@@ -3,7 +3,7 @@
 use super::{
     consent::{protects, shares_with},
     matcher::{Comparison, MatchInput},
-    route::{Candidate, RuleApi},
+    route::{Candidate, CompiledRule, RuleApi},
 };
 use crate::compile::CompiledSnapshot;
 
@@ -57,6 +57,16 @@ impl Search<'_> {
     }
 
     pub(super) fn is_other_api(&self, candidate: &Candidate, selected: &Candidate) -> bool {
-        candidate.rule.api != selected.rule.api && protects(&candidate.rule, self.apis)
+        candidate.rule.api != selected.rule.api
+            && (protects(&candidate.rule, self.apis) || self.fails_closed(&candidate.rule))
+    }
+
+    /// Whether `rule` lacks its API, and the selected rule is a keyless one of the same namespace, which may have the same backend.
+    pub(super) fn fails_closed(&self, rule: &CompiledRule) -> bool {
+        rule.api != RuleApi::Keyless
+            && self.selected.is_some_and(|it| {
+                it.rule.api == RuleApi::Keyless && it.rule.route.namespace == rule.route.namespace
+            })
+            && !protects(rule, self.apis)
     }
 }

@@ -183,9 +183,18 @@ impl CompiledPort {
         }
         let (host, apis) = (search.input.host, search.apis);
         let listeners = || host_keys(host).filter_map(|key| self.listeners.get(key));
-        let mut others = listeners().skip(1).chain([&self.detached]);
-        others.find_map(|other| {
-            let guard = other.find(search, |rule| protects(rule, apis))?;
+        let mut guards = listeners()
+            .skip(1)
+            .chain([&self.detached])
+            .flat_map(|other| {
+                let bound = other.find(search, |rule| protects(rule, apis));
+                let unbound = other.find(search, |rule| search.fails_closed(rule));
+                bound
+                    .into_iter()
+                    .chain(unbound)
+                    .map(move |guard| (other, guard))
+            });
+        guards.find_map(|(other, guard)| {
             if guard.rule.api == found.rule.api || listener.host_len(guard, host).is_some() {
                 return None;
             }
@@ -248,6 +257,7 @@ impl CompiledPort {
             // The consent to another rule does not justify the selected one.
             Some(selected) => listener.find(search, |rule| {
                 ptr::eq(rule, &raw const *protected.rule)
+                    || search.fails_closed(rule)
                     || (ptr::eq(rule, &raw const *selected.rule) && is_permitted(rule))
             }),
         }

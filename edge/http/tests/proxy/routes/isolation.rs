@@ -67,6 +67,10 @@ impl Spec {
         route
     }
 
+    fn order(&self) -> (usize, usize, Reverse<usize>) {
+        (self.host, self.kind, Reverse(self.path.len()))
+    }
+
     fn matches(&self, host: &str, path: &str) -> bool {
         let is_below = self.path == "/" || path.starts_with(&format!("{}/", self.path));
         covers(self.host, host) && (path == self.path || (KINDS[self.kind] == "prefix" && is_below))
@@ -117,81 +121,98 @@ impl Model {
         Some(self.consents.get(spec.api?)?.contains(&namespace))
     }
 
-    fn best(&self, listener: usize, host: &str, path: &str, only_protected: bool) -> Option<&Spec> {
-        let protects =
-            |it: &Spec| it.api.is_some() && self.consent(it, it.namespace) != Some(false);
-        let matching = self
-            .routes
-            .values()
-            .filter(|it| it.listener == listener && it.matches(host, path));
-        matching
-            .filter(|it| !only_protected || protects(it))
-            .min_by_key(|it| (it.host, it.kind, Reverse(it.path.len()), it.created))
+    fn protects(&self, spec: &Spec) -> bool {
+        spec.api.is_some() && self.consent(spec, spec.namespace) != Some(false)
     }
 
-    /// Whether a protected rule of a wider listener keeps the request from `found`.
-    fn is_guarded(&self, found: &Spec, host: &str, path: &str) -> bool {
-        let order = |it: &Spec| (it.host, it.kind, Reverse(it.path.len()));
-        let protects = found.api.is_some() && self.consent(found, found.namespace) != Some(false);
-        let wider = (0..3).filter(|it| covers(*it, host)).skip(1);
-        wider
-            .filter_map(|it| self.best(it, host, path, true))
-            .any(|guard| {
-                let is_permitted = protects
-                    || guard.namespace == found.namespace
-                    || self.consent(guard, found.namespace) == Some(true);
-                guard.api != found.api && (!is_permitted || order(guard) <= order(found))
-            })
+    fn shares(&self, spec: &Spec, namespace: &'static str) -> bool {
+        spec.namespace == namespace || self.consent(spec, namespace) == Some(true)
     }
 
-    /// Returns the winner by the standard, and the protected rule that overrides it.
-    fn select(&self, host: &str, path: &str) -> [Option<&Spec>; 2] {
-        let listener = (0..3).find(|it| covers(*it, host)).unwrap();
-        let winner = self.best(listener, host, path, false);
+    /// Returns the rules that match a request, beginning with the best.
+    fn matching(&self, host: &str, path: &str) -> Vec<&Spec> {
+        let mut found = Vec::from_iter(self.routes.values().filter(|it| it.matches(host, path)));
+        found.sort_by_key(|it| (it.order(), it.created));
+        found
+    }
+
+    /// Whether a rule of a wider listener keeps the request from `found`.
+    fn is_guarded(&self, rules: &[&Spec], listener: usize, found: &Spec) -> bool {
+        let fails_closed = |it: &Spec| {
+            it.api.is_some()
+                && !self.protects(it)
+                && found.api.is_none()
+                && it.namespace == found.namespace
+        };
+        let guards = (listener + 1..3).flat_map(|wider| {
+            [
+                best(rules, wider, |it| self.protects(it)),
+                best(rules, wider, fails_closed),
+            ]
+        });
+        guards.flatten().any(|guard| {
+            let is_permitted = self.protects(found) || self.shares(guard, found.namespace);
+            guard.api != found.api && (!is_permitted || guard.order() <= found.order())
+        })
+    }
+
+    /// Returns the best rule that has the consents which it and its listener need.
+    fn permitted<'a>(&self, rules: &[&'a Spec], listener: usize) -> Option<&'a Spec> {
+        let protected = |listener: usize| best(rules, listener, |it| self.protects(it));
         let last = (listener..3)
             .find(|it| self.owners[*it].is_none())
             .unwrap_or(2);
-        let order = (listener + 1..=last).chain([listener]);
-        let denied = self
-            .routes
-            .values()
-            .filter(|it| it.listener == listener && it.api.is_some() && it.matches(host, path))
-            .min_by_key(|it| (it.host, it.kind, Reverse(it.path.len()), it.created));
-        let mut protected = order.filter_map(|it| {
-            self.best(it, host, path, true)
-                .or(denied.filter(|_| it == listener))
-        });
-        let overriding = protected.find(|it| {
-            let taker = match it.listener == listener {
-                true => winner.unwrap().namespace,
-                false => self.owners[listener].unwrap(),
-            };
-            taker != it.namespace && self.consent(it, taker) != Some(true)
-        });
-        [winner, overriding]
+        let mut wider = (listener + 1..=last).filter_map(protected);
+        let own = protected(listener).or(best(rules, listener, |it| it.api.is_some()));
+        wider
+            .find(|it| !self.shares(it, self.owners[listener].unwrap()))
+            .or(best(rules, listener, |it| {
+                own.is_none_or(|own| self.shares(own, it.namespace))
+            }))
     }
+
+    fn response<'a>(&self, mut rules: Vec<&'a Spec>, listener: usize) -> &'a str {
+        while let Some(found) = self.permitted(&rules, listener) {
+            match (self.is_guarded(&rules, listener, found), found.api) {
+                (true, Some(_)) => break,
+                (true, None) => {
+                    rules.retain(|it| it.api.is_some() || it.namespace != found.namespace)
+                }
+                (false, Some(_)) if self.consent(found, found.namespace) != Some(true) => {
+                    return "500";
+                }
+                (false, _) => return &found.id,
+            }
+        }
+        "404"
+    }
+}
+
+fn best<'a>(
+    rules: &[&'a Spec],
+    listener: usize,
+    select: impl Fn(&Spec) -> bool,
+) -> Option<&'a Spec> {
+    rules
+        .iter()
+        .copied()
+        .find(|it| it.listener == listener && select(it))
 }
 
 #[test]
 fn random_changes_give_the_results_of_a_naive_matcher() {
     let (edge, mut model) = (RoutedEdge::serving(json!([])), Model::default());
     let (mut random, mut overridden) = (StdRng::seed_from_u64(1), 0);
-    for step in 0..200 {
+    for step in 0..600 {
         model.change(step, &edge, &mut random);
         for host in ["a.x.test", "b.x.test", "y.test"] {
             for path in PATHS {
-                let [winner, overriding] = model.select(host, path);
-                overridden += usize::from(overriding.is_some());
-                let expected = match overriding.or(winner) {
-                    None => "404",
-                    Some(it) if model.is_guarded(it, host, path) => "404",
-                    Some(it)
-                        if it.api.is_some() && model.consent(it, it.namespace) != Some(true) =>
-                    {
-                        "500"
-                    }
-                    Some(it) => it.id.as_str(),
-                };
+                let listener = (0..3).find(|it| covers(*it, host)).unwrap();
+                let rules = model.matching(host, path);
+                let standard = best(&rules, listener, |_| true);
+                let expected = model.response(rules, listener);
+                overridden +=
+                    usize::from(standard.is_some_and(|it| it.api.is_none() && it.id != expected));
                 let found = edge.winner(&format!("GET {path}"), &[("Host", host)]);
                 assert_eq!(found, expected, "step {step}, {host}{path}: {model:#?}");
             }

@@ -114,3 +114,30 @@ fn a_rule_guards_the_port_that_its_listener_has_left() {
         assert_eq!(edge.winner("GET /orders", &[]), "rest");
     }
 }
+
+#[test]
+fn a_rule_for_every_host_guards_them_all_when_its_listener_gets_one() {
+    for is_reserved in [false, true] {
+        let edge = beside("blog");
+        let route = route_on("web", &[], "shop", orders()["rules"].take());
+        let ports = json!([{"gateway": "eu.main", "listener": "web", "ports": [80]}]);
+        edge.put_object("eu.shop", &json!({"route": route, "apis": {"orders": "orders"}, "reserved": is_reserved, "ports": ports}));
+        edge.set_listeners(&json!([{"name": "web", "host": "other.test"}, {"name": "new"}]));
+        assert_eq!(edge.winner("GET /orders", &[]), "404");
+    }
+}
+
+#[test]
+fn a_rule_without_its_api_guards_its_requests_only_from_its_own_namespace() {
+    for (namespace, expected) in [("shop", "404"), ("blog", "rest")] {
+        let (edge, mut misspelt) = (beside(namespace), orders());
+        edge.set_listeners(&json!([{"name": "new"}]));
+        misspelt["rules"][0]["api"] = "unknown".into();
+        for (listener, request) in [("web", "GET /orders"), ("new", "GET /ORDERS")] {
+            misspelt["parents"][0]["listener"] = listener.into();
+            edge.put("eu.shop", &misspelt);
+            let found = [request, "GET /orders/health"].map(|it| edge.winner(it, &[]));
+            assert_eq!(found, [expected, "health"], "{namespace} {request}");
+        }
+    }
+}
