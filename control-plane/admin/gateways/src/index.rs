@@ -107,7 +107,7 @@ impl RoutingIndex {
     }
 
     /// Returns the routes and reservations of the same namespace that may protect requests of `route`.
-    pub(crate) fn predecessors(&self, route: &Route) -> Vec<BoundRoute<'_>> {
+    pub(crate) fn predecessors(&self, route: &Route) -> Vec<&RouteEntry> {
         let Some(tag) = self.tags.get(&route.tag) else {
             return Vec::new();
         };
@@ -117,9 +117,7 @@ impl RoutingIndex {
                 ids.extend(candidates((&tag.by_host, &tag.by_path), route, &one.path));
             }
         }
-        let found = ids
-            .into_iter()
-            .filter_map(|id| tag.routes.get(id).map(RouteEntry::bound));
+        let found = ids.into_iter().filter_map(|id| tag.routes.get(id));
         found
             .filter(|it| {
                 it.object.route.namespace == route.namespace

@@ -31,7 +31,8 @@ pub(crate) fn record(
 /// Returns the ports that a route had in the place of a parent whose listener is `missing`.
 fn former(before: &RouteObject, route: &Route, missing: &Parent) -> BTreeSet<u16> {
     let replaced = before.route.parents.iter().filter(|old| {
-        has_hosts_of(missing, old) && !route.parents.iter().any(|it| it.has_listener_of(old))
+        (&missing.gateway, &missing.hosts) == (&old.gateway, &old.hosts)
+            && !route.parents.iter().any(|it| it.has_listener_of(old))
     });
     replaced
         .chain([missing])

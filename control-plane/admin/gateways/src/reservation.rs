@@ -10,11 +10,12 @@ use crate::{
     ports,
     references::{Resolver, awaits},
     routes_by_host::hosts,
-    stored::tag_of,
     superseded,
 };
 
 const RESERVATION_MS: u64 = 60 * 60 * 1000;
+/// The `invalid` of a rule that ends the reservations of its matches.
+const RELEASED: &str = "released";
 /// Not of the tag, so that no namespace can use up the reservations of another.
 const RESERVATIONS_PER_NAMESPACE: usize = 10_000;
 
@@ -60,7 +61,7 @@ pub(crate) fn remainder(
 }
 
 /// Returns what remains of a route that `new` replaces: the matches that it drops or leaves unbound, or all if it leaves a host,
-/// a listener or a port.
+/// a listener, a port or its namespace.
 pub(crate) fn dropped(
     resolver: Resolver<'_>,
     entry: &RouteEntry,
@@ -70,31 +71,49 @@ pub(crate) fn dropped(
     object
         .route
         .parents
-        .retain(|it| !gets_first_host(resolver, it));
+        .retain(|it| !gets_first_host(resolver, &entry.object, it));
     if object.route.parents.is_empty() {
         return None;
     }
     let remaining = hosts(&object.route);
     let numbers = entry.bound().hosts().filter(|it| remaining.contains(&it.0));
     binding.hosts = numbers.map(|it| it.1).collect();
-    if !object
-        .route
-        .parents
-        .iter()
-        .all(|it| stays_on(resolver, it, &entry.object.route, &new.route))
-    {
+    if new.route.namespace != object.route.namespace {
         return Some((object, binding));
     }
-    let keeps_ports = ports::are_kept(&object, new);
-    let is_kept = |one: &Match| {
-        new.route
-            .rules
-            .iter()
-            .filter(|it| it.api.is_none() || (keeps_ports && new.api_of(it).is_some()))
-            .any(|it| it.effective_matches().contains(one))
+    let mut parents = object.route.parents.iter();
+    let keeps_parents = parents.all(|it| stays_on(resolver, it, &entry.object.route, &new.route));
+    let keeps_ports = keeps_parents && ports::are_kept(&object, new);
+    let ends_reservation = |rule: &Rule| match rule.api {
+        Some(_) => keeps_ports && new.api_of(rule).is_some(),
+        None => keeps_parents || rule.invalid.as_deref() == Some(RELEASED),
     };
-    retain(&mut object, &mut binding, |_, _, one| !is_kept(one));
+    retain(&mut object, &mut binding, |_, _, one| {
+        !has_match(&new.route, one, ends_reservation)
+    });
     (!object.route.rules.is_empty()).then_some((object, binding))
+}
+
+/// Returns a reservation for the suspended rules of a `new` route, if its namespace has reserved their matches under another name.
+pub(crate) fn adopted(resolver: Resolver<'_>, new: &RouteObject) -> Option<(RouteObject, Binding)> {
+    if exceeds_limit(resolver.index, new) {
+        return None;
+    }
+    let mut entries = resolver.index.predecessors(&new.route);
+    entries.retain(|it| it.object.reserved);
+    entries.sort_by_key(|it| it.binding.reserved_until_ms.unwrap_or(u64::MAX));
+    entries.into_iter().rev().find_map(|entry| {
+        let (mut object, mut binding) = remainder(resolver, entry, true)?;
+        retain(&mut object, &mut binding, |_, _, one| {
+            has_match(&new.route, one, |it| it.suspended)
+        });
+        (!object.route.rules.is_empty()).then_some((object, binding))
+    })
+}
+
+fn has_match(route: &Route, one: &Match, select: impl Fn(&Rule) -> bool) -> bool {
+    let mut rules = route.rules.iter();
+    rules.any(|it| select(it) && it.effective_matches().contains(one))
 }
 
 /// Keeps the selected matches, with their rules and numbers.
@@ -121,15 +140,11 @@ fn retain(
 }
 
 /// Whether a parent has had every host only because it was stored before its listener.
-fn gets_first_host(resolver: Resolver<'_>, parent: &Parent) -> bool {
-    let tag = resolver.index.tags.get(tag_of(&parent.gateway));
-    let before = tag.and_then(|it| it.gateways.get(&parent.gateway));
-    let after = resolver.gateways.get(&parent.gateway);
+fn gets_first_host(resolver: Resolver<'_>, object: &RouteObject, parent: &Parent) -> bool {
+    let listener = resolver.listener(&parent.gateway, &parent.listener);
     parent.hosts.is_empty()
-        && before.is_none_or(|it| !it.summary.listeners.contains_key(&parent.listener))
-        && after
-            .and_then(|it| it.listeners.get(&parent.listener))
-            .is_some_and(|it| it.host.is_some())
+        && object.ports_of(parent).next().is_none()
+        && listener.is_some_and(|it| it.host.is_some())
 }
 
 /// A listener that is new to the route can replace one that no longer exists, as in a rename.

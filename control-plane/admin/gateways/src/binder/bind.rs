@@ -119,7 +119,8 @@ impl Binder<'_> {
         }
         let (mut object, mut binding) = self.resolver.resolve(route, &known)?;
         let mut before = index.route(id).map(RouteEntry::bound);
-        let predecessors = index.predecessors(&object.route);
+        let predecessors = index.predecessors(&object.route).into_iter();
+        let predecessors = Vec::from_iter(predecessors.map(RouteEntry::bound));
         if before.is_none()
             && let Some(&predecessor) = predecessors
                 .iter()

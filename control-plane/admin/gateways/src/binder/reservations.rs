@@ -52,11 +52,18 @@ impl Binder<'_> {
         Ok(())
     }
 
-    /// Reserves the protected requests that a written route has lost.
+    /// Reserves the protected requests that a written route has lost, also under its former name.
     pub(super) fn reserve_dropped(&mut self, id: &str) {
-        let versions = self.resolver.index.route(id).zip(self.current(id));
-        let dropped =
-            versions.and_then(|(old, new)| reservation::dropped(self.resolver, old, new.object));
+        let Some(new) = self.current(id).map(|it| it.object) else {
+            return;
+        };
+        let dropped = match self.resolver.index.route(id) {
+            Some(old) => reservation::dropped(self.resolver, old, new),
+            None if new.route.rules.iter().any(|it| it.suspended) => {
+                reservation::adopted(self.resolver, new)
+            }
+            None => None,
+        };
         if dropped.is_some() {
             self.set(&stored::id_of_edit(id, self.sequence), dropped);
         }

@@ -99,16 +99,17 @@ impl Comparison<'_, '_> {
         let Some([_, new]) = self.gateways.versions(id).filter(|_| !moved.is_empty()) else {
             return Ok(());
         };
-        let routes = self
-            .stored
-            .routes
-            .keys()
-            .filter_map(|it| serving(self.stored, it));
-        for (route, rule) in routes.flat_map(|it| it.rules.iter().map(move |rule| (it, rule))) {
+        let entries = self.stored.routes.values().filter(|it| !it.object.reserved);
+        for (entry, rule) in
+            entries.flat_map(|it| it.object.route.rules.iter().map(move |rule| (it, rule)))
+        {
+            let route = &entry.object.route;
             for all in
                 Requests::of(&self.gateways, route, rule).filter(|it| it.parent.gateway == id)
             {
                 let name = all.listener.name.as_str();
+                let mut followed = entry.binding.listeners.iter();
+                let follows_host = followed.any(|it| it.gateway == id && it.listener == name);
                 for &host in moved.get(name).into_iter().flatten() {
                     *budget = budget.saturating_sub(1);
                     if *budget == 0 {
@@ -116,7 +117,7 @@ impl Comparison<'_, '_> {
                         impacts.entry(cause).or_default().missing_findings = INCOMPLETE;
                         return Ok(());
                     }
-                    let Some(requests) = all.on_host(host) else {
+                    let Some(requests) = all.on_host(host, follows_host) else {
                         continue;
                     };
                     let both = self.candidates(&requests, budget);
@@ -314,6 +315,9 @@ fn serving_rule<'r>(
             .filter(move |it| it.1.namespace == namespace)
     };
     let found = requests.winner(&[listener], own(), budget);
+    if requests.are_left && found.is_some() {
+        return found;
+    }
     let found = found.or_else(|| requests.winner(&[listener], routes.iter().copied(), budget))?;
     if listener.name == requests.listener.name {
         return Some(found);

@@ -23,6 +23,8 @@ const REGEX_COST: usize = 1_000;
 pub(super) struct Requests<'a> {
     pub parent: &'a Parent,
     pub listener: &'a Listener,
+    /// Whether their rule follows its listener away from their port or host. They are then reserved only from other namespaces.
+    pub are_left: bool,
     /// Their gateway before and after the write.
     gateway: [&'a GatewaySummary; 2],
     /// The namespace of their rule, if that has an `api`.
@@ -59,15 +61,22 @@ impl<'a> Requests<'a> {
                     host,
                     conditions,
                     within: None,
+                    are_left: false,
                 })
             })
         })
     }
 
-    /// Returns those of them whose host matches `pattern`.
-    pub(super) fn on_host(&self, pattern: &'a str) -> Option<Self> {
+    /// Returns the requests whose host matches `pattern`. `follows_host` tells that their route takes its host from its listener.
+    pub(super) fn on_host(&self, pattern: &'a str, follows_host: bool) -> Option<Self> {
+        let host = host_intersection(self.host, pattern)?;
+        let after = self.gateway[1].listeners.get(&self.listener.name);
         Some(Self {
-            host: host_intersection(self.host, pattern)?,
+            host,
+            are_left: after.is_some_and(|it| {
+                it.port != self.listener.port
+                    || (follows_host && !host_matches(it.host.as_deref().unwrap_or("*"), host))
+            }),
             ..self.clone()
         })
     }

@@ -156,3 +156,11 @@ fn a_suspended_rule_serves_its_former_host_under_any_listener_of_the_same_port()
         assert_eq!(still_served(&cluster, "b").concat(), expected);
     }
 }
+
+#[test]
+fn a_listener_that_returns_with_a_host_leaves_the_other_hosts_reserved() {
+    let mut renamed = gateway("eu", "main", 80);
+    renamed["spec"]["ports"][0]["listeners"][0]["name"] = "other".into();
+    let cluster = sharing(&[own("b", "/pay"), renamed, listening("a.test")]);
+    assert_eq!(reservations(&cluster, "b").len(), 1);
+}

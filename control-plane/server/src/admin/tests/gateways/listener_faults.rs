@@ -122,3 +122,39 @@ fn status_reports_missing_and_expired_certificates() {
     assert!(expired(0).is_empty());
     assert_eq!(expired(u64::MAX), ["DEFAULT/eu.tls"]);
 }
+
+#[test]
+fn a_listener_that_leaves_a_port_or_a_host_opens_it_to_the_keyless_rules_of_the_same_namespace() {
+    let with_ports = |ports: Value| with(gateway("eu", "main", 80), "spec.ports", ports);
+    let web = |host: &str| json!({"name": "web", "host": host});
+    let beside =
+        |host: &str| with_ports(json!([{"port": 80, "listeners": [web(host), {"name": "new"}]}]));
+    let moved = with_ports(
+        json!([{"port": 80, "listeners": [{"name": "new"}]}, {"port": 81, "listeners": [web("shop.test")]}]),
+    );
+    for (prefix, namespace, change, opens) in [
+        ("shop.test/orders", "shop", moved.clone(), true),
+        ("shop.test/orders", "blog", moved, false),
+        ("/orders", "shop", beside("other.test"), true),
+        ("shop.test/orders", "shop", beside("other.test"), false),
+    ] {
+        let mut cluster = protected();
+        let rest = with(keyless("/"), "spec.namespace", namespace);
+        cluster
+            .draft(
+                "eu",
+                &[
+                    beside("shop.test"),
+                    route("shop", prefix, Some("orders")),
+                    rest,
+                ],
+            )
+            .unwrap();
+        let found = breaking(cluster.draft("eu", &[change])).join(" ");
+        assert_eq!(
+            found.contains("access-opens"),
+            opens,
+            "{prefix} {namespace} {found}"
+        );
+    }
+}

@@ -205,3 +205,33 @@ fn a_rule_stays_protected_through_the_rename_of_its_listener() {
         assert_nothing_expires(&cluster);
     }
 }
+
+#[test]
+fn another_namespace_ends_no_reservation_by_taking_the_name_of_its_route() {
+    let mut cluster = after_deletion();
+    cluster
+        .draft(
+            "eu",
+            &[with(route("c", "/pay", None), "metadata.name", "eu.a")],
+        )
+        .unwrap();
+    assert_rejected(
+        cluster.draft("eu", &[route("b", "/pay", Some("b"))]),
+        "still reserved",
+    );
+}
+
+#[test]
+fn a_release_includes_the_hosts_that_the_route_has_left() {
+    let mut cluster = after_deletion();
+    let rules = json!([{"matches": [{"path": {"prefix": "/pay"}}], "invalid": "released"}]);
+    let narrowed = route("a", "a.test/pay", Some("Pay"));
+    for document in [
+        narrowed.clone(),
+        with(narrowed, "spec.rules", rules),
+        route("b", "b.test/pay", Some("b")),
+    ] {
+        cluster.draft("eu", &[document]).unwrap();
+    }
+    assert_nothing_expires(&cluster);
+}

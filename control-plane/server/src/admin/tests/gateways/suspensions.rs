@@ -6,7 +6,10 @@ use super::fixture::{
     allow, assert_nothing_expires, bound, consenting, edge, expire, gateway, is_bound, own,
     problems, route, settle, sharing, still_served,
 };
-use crate::admin::tests::{cluster::ADMIN, rules::assert_rejected};
+use crate::admin::tests::{
+    cluster::{ADMIN, with},
+    rules::assert_rejected,
+};
 
 fn on_hosts(mut route: Value, hosts: &[&str]) -> Value {
     route["spec"]["parents"][0]["hosts"] = json!(hosts);
@@ -200,4 +203,19 @@ fn a_rule_that_is_marked_as_suspended_overtakes_no_protected_rule() {
     settle(&mut cluster);
     assert_eq!(bound(&cluster), [false, true]);
     assert_eq!(still_served(&cluster, "a").concat(), "");
+}
+
+#[test]
+fn a_suspended_rule_keeps_its_hosts_and_its_reservation_in_another_route() {
+    let original = on_hosts(own("b", "/pay"), &["a.test", "b.test"]);
+    let mut cluster = sharing(&[own("a", "a.test/pay/a"), original.clone()]);
+    allow(&mut cluster, "a", "a");
+    for document in [
+        with(original, "metadata.name", "eu.renamed"),
+        route("b", "/other", None),
+    ] {
+        cluster.draft("eu", &[document]).unwrap();
+    }
+    expire(&mut cluster);
+    assert_eq!(still_served(&cluster, "renamed"), ["web [b.test]"]);
 }
