@@ -31,8 +31,9 @@ impl Binder<'_> {
         } = self.resolver;
         let ids = ids.into_iter().filter(|id| !self.written.contains_key(*id));
         let mut entries = Vec::from_iter(ids.filter_map(|id| Some((id, index.route(id)?))));
-        // A plain rule must not reach the new host of a listener before the rules that hold it back.
-        entries.sort_by_key(|(_, entry)| entry.object.apis.is_empty());
+        // A plain rule must not reach the new host of a listener before the rules that hold it back. Reservations come last, so
+        // that their number does not delay the withdrawal of a consent.
+        entries.sort_by_key(|(_, it)| (it.object.reserved, it.object.apis.is_empty()));
         let (mut documents, mut bytes) = (Vec::new(), 0);
         for (id, entry) in entries.into_iter().take(ROUTES_PER_WRITE) {
             match ROUTES.get(state, environment, id)? {
