@@ -1,7 +1,11 @@
 //! Runs all data planes together, with their shared parts: certificates, the access log and the
 //! endpoint watch.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{
+    io,
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use tidegate_edge_core::{
     access_log::{AccessLog, AccessLogWriter, RecordExport},
@@ -49,6 +53,8 @@ pub(crate) struct DataPlanes {
     pub(crate) ports: Arc<DynamicPorts>,
     /// What the APIs of all protocols share.
     pub(crate) budgets: Budgets,
+    /// Set at the start of the drain delay.
+    pub(crate) is_stopping: Arc<AtomicBool>,
 }
 
 /// The data planes while they serve clients.
@@ -74,6 +80,7 @@ impl DataPlanes {
             pinned: Arc::default(),
             ports,
             budgets,
+            is_stopping: Arc::default(),
             certificates,
         }
     }

@@ -4,7 +4,10 @@ use std::{
     fs, io,
     net::SocketAddr,
     pin::pin,
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -112,6 +115,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let mut running = planes.start(config, &node, &services, log_export)?;
     let counters = limits.shared();
     let registry = registry(&state, &activation, counters, exporter, analytics.as_ref());
+    let is_stopping = Arc::clone(&planes.is_stopping);
     let info = technical_context(config, &member, &edge_id, &state, planes, registry);
     let technical = technical::start(config.listen.technical, info)?;
     let relay_address = relay.as_ref().map(|relay| relay.address);
@@ -146,7 +150,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
         spawn_background_tasks(config, &mut running, &local, secret_changes, &tasks);
     }
 
-    let outcome = runtime.block_on(serve_until(stop, &local, config));
+    let outcome = runtime.block_on(serve_until(stop, &local, config, &is_stopping));
     drain.cancel();
     stop_all(running, analytics, &local.state, &tasks, runtime);
     cache_retry::retry(&local);
@@ -319,6 +323,7 @@ async fn serve_until(
     stop: impl Future<Output = ()>,
     local: &Local,
     config: &Config,
+    is_stopping: &AtomicBool,
 ) -> anyhow::Result<()> {
     let stopped = local.state.needs_restart.run_until_cancelled(stop).await;
     let delay = config.drain_delay;
@@ -327,6 +332,7 @@ async fn serve_until(
         .drain_timeout
         .saturating_add(4 * STOP_TIMEOUT + DISCONNECT_TIMEOUT);
     service_manager::stopping(delay.saturating_add(rest));
+    is_stopping.store(true, Ordering::Relaxed);
     local.state.stopping.cancel();
     // From here on, a crash is not blamed on the configuration.
     local.store(Part::Probation, Cache::stop);

@@ -45,7 +45,8 @@ pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
     let certificates = Arc::clone(&http.gateway.certificates);
     let ip = config.listen.http.address.ip();
     let ports = Arc::new(DynamicPorts::new(ip, config.workers, config.listen.ports()));
-    let planes = DataPlanes::new(
+    let is_stopping = Arc::clone(&http.limits.is_stopping);
+    let mut planes = DataPlanes::new(
         certificates,
         Arc::clone(&ports),
         budgets,
@@ -55,6 +56,7 @@ pub(crate) fn data_planes(config: &Config) -> (DataPlanes, QuerySources) {
             Box::new(KafkaDataPlane::new(kafka, sessions.clone())),
         ],
     );
+    planes.is_stopping = is_stopping;
     let sources = QuerySources {
         live,
         trace_settings,

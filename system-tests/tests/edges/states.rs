@@ -152,13 +152,20 @@ fn two_processes_with_one_identity_are_listed_as_a_duplicate() -> anyhow::Result
 }
 
 #[test]
-fn an_edge_that_drains_is_listed_as_draining() -> anyhow::Result<()> {
+fn an_edge_that_drains_is_listed_as_draining_and_keeps_no_connection_alive() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample", "--edges", "0"])?;
-    join(&system, "fra", &["--drain-delay", "5m"])?;
+    let edge = join(&system, "fra", &["--drain-delay", "5m"])?;
+    let closes = || -> anyhow::Result<bool> {
+        let mut connection = http::Connection::open(edge)?;
+        connection.send_get(edge, "/", &[])?;
+        Ok(connection.receive("GET")?.header("connection") == Some("close"))
+    };
+    assert!(!closes()?);
     system.signal("fra", Signal::SIGINT)?;
     eventually("the edge to drain", TEST_TIMEOUT, || {
         Ok(listed(&system, "fra")?["state"] == "DRAINING")
     })?;
+    assert!(closes()?);
     system.kill("fra").map(drop)
 }
 

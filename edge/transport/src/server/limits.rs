@@ -1,6 +1,9 @@
 //! Size, count and time limits for clients, with their defaults.
 
-use std::time::Duration;
+use std::{
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 /// Limits of the downstream side, the same for every connection of a server.
 #[derive(Clone, Debug)]
@@ -33,6 +36,8 @@ pub struct Limits {
     pub discard_bytes_max: u64,
     /// Time that requests in flight get when the server drains.
     pub drain_timeout: Duration,
+    /// Once set, HTTP/1 connections close after their next response. A close between requests could meet the next one.
+    pub is_stopping: Arc<AtomicBool>,
     /// Limits of HTTP/2 connections.
     pub http2: Http2Limits,
 }
@@ -80,6 +85,7 @@ impl Default for Limits {
             connections_max: 16 * 1024,
             discard_bytes_max: 64 * 1024,
             drain_timeout: Duration::from_secs(30),
+            is_stopping: Arc::default(),
             http2: Http2Limits::default(),
         }
     }

@@ -1,6 +1,7 @@
 //! Sends one response to an HTTP/1 client.
 
 use std::future::poll_fn;
+use std::sync::atomic::Ordering;
 use std::task::Poll;
 
 use http::{StatusCode, Version, header};
@@ -61,6 +62,7 @@ pub(super) async fn respond<H: Handler>(
     let close = !meta.keep_alive
         || framing == Framing::UntilClose
         || worker.draining.get()
+        || worker.limits.is_stopping.load(Ordering::Relaxed)
         || has_connection_close(headers)
         || !session.connection.body_is_done()
             && !session
