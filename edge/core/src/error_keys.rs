@@ -27,6 +27,8 @@ pub const CONTENT_ENCODING_UNSUPPORTED: &str = "REQUEST_CONTENT_ENCODING_UNSUPPO
 pub const CONTENT_ENCODING_INVALID: &str = "REQUEST_CONTENT_ENCODING_INVALID";
 /// A step must read the request body, which is too large once decoded. Status: 413.
 pub const CONTENT_DECODED_TOO_LARGE: &str = "REQUEST_CONTENT_DECODED_TOO_LARGE";
+/// A request to an HTTP/2 endpoint exceeded its size limit after the response had begun. A gRPC client gets `RESOURCE_EXHAUSTED`.
+pub const TOO_LARGE_DURING_RESPONSE: &str = "REQUEST_TOO_LARGE_DURING_RESPONSE";
 /// A condition depends on a field of a request body that is not one JSON value.
 pub const CONTENT_AMBIGUOUS: &str = "REQUEST_CONTENT_AMBIGUOUS";
 /// No endpoint is healthy, has the name that a step chose, or is enabled for the message operation. Status: 503.

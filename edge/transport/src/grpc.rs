@@ -105,6 +105,7 @@ pub(crate) fn failure_trailers(error: &BodyError) -> Option<HeaderMap> {
     let mut trailers = HeaderMap::new();
     let (code, message) = match error {
         BodyError::Withdrawn => (Code::Unauthenticated, "access was withdrawn"),
+        BodyError::RequestTooLarge => (Code::ResourceExhausted, "the request is too large"),
         BodyError::DeadlineExceeded => (Code::DeadlineExceeded, "the response took too long"),
         _ => (Code::Unavailable, "the upstream's response is incomplete"),
     };

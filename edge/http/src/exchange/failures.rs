@@ -96,7 +96,7 @@ fn too_large(limit: Option<&BodyLimit>) -> Failure {
 /// Unless the request is shed, the status is 4xx, so that policies do not attribute it to the endpoint.
 pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Failure {
     match error {
-        BodyError::TooLarge { .. } => too_large(limit),
+        BodyError::TooLarge { .. } | BodyError::RequestTooLarge => too_large(limit),
         BodyError::Shed(shed) => (*shed).into(),
         BodyError::Withdrawn => withdrawn(),
         BodyError::Timeout | BodyError::DeadlineExceeded => {
@@ -117,6 +117,7 @@ pub(super) fn response_failure(error: BodyError) -> Box<Failure> {
     match error {
         BodyError::Shed(shed) => shed.into(),
         BodyError::DeadlineExceeded => request_timeout(),
+        BodyError::RequestTooLarge => Box::new(too_large(None)),
         error => Box::new(connection_error().with_cause(error)),
     }
 }

@@ -118,6 +118,9 @@ impl Class {
             BodyEnd::Failed(BodyError::DeadlineExceeded) => {
                 Self::new(Outcome::Failed, error_keys::REQUEST_TIMEOUT)
             }
+            BodyEnd::Failed(BodyError::RequestTooLarge) => {
+                Self::new(Outcome::Rejected, error_keys::TOO_LARGE_DURING_RESPONSE)
+            }
             BodyEnd::Failed(_) => Self::UPSTREAM_ABORTED,
         }
     }

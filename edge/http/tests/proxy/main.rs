@@ -40,6 +40,7 @@ mod half_close;
 mod header_spoofing;
 mod health;
 mod http2;
+mod http2_streams;
 mod https_redirect;
 mod impact;
 mod keep_alive;

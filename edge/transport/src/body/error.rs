@@ -20,6 +20,9 @@ pub enum BodyError {
         /// The limit that was exceeded.
         bytes_max: u64,
     },
+    /// The request exceeded its size limit after this response had begun.
+    #[error("the request is too large")]
+    RequestTooLarge,
     /// No data arrived before the timeout.
     #[error("timed out reading the body")]
     Timeout,
@@ -47,7 +50,9 @@ impl BodyError {
     /// Returns the rejection to send to the client, if its own body caused the error.
     pub fn rejection(&self) -> Option<Rejection> {
         match self {
-            BodyError::TooLarge { .. } => Some(Rejection::BodyTooLarge),
+            BodyError::TooLarge { .. } | BodyError::RequestTooLarge => {
+                Some(Rejection::BodyTooLarge)
+            }
             BodyError::Timeout => Some(Rejection::BodyTimeout),
             BodyError::Malformed(_) => Some(Rejection::Chunk),
             BodyError::ClientAborted

@@ -1,6 +1,8 @@
 //! Bodies received over HTTP/2, with the size limit and idle timeout that hyper does not enforce.
 
+use std::cell::Cell;
 use std::pin::Pin;
+use std::rc::Rc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -27,6 +29,8 @@ pub struct Http2Body {
     bytes_max: u64,
     idle_timeout: Duration,
     deadline: Deadline,
+    /// Whether the response to this request is being sent.
+    is_responding: Option<Rc<Cell<bool>>>,
     stream: Option<ActiveStream>,
     /// The API that the flow-control window counts for, and its memory while the window can fill.
     window: Option<(ApiShares, Option<Permit>)>,
@@ -52,6 +56,7 @@ impl Http2Body {
             bytes_max: bytes_max.unwrap_or(u64::MAX),
             idle_timeout,
             deadline: Deadline::new(),
+            is_responding: None,
             stream: None,
             window: None,
         }
@@ -61,6 +66,18 @@ impl Http2Body {
     pub(crate) fn with_stream(mut self, stream: ActiveStream) -> Http2Body {
         self.stream = Some(stream);
         self
+    }
+
+    /// Lets a request pause while `is_responding` is set. The client of a two-way stream may only listen, and the response has
+    /// its own timeouts.
+    pub(crate) fn with_response(mut self, is_responding: Rc<Cell<bool>>) -> Http2Body {
+        self.is_responding = Some(is_responding);
+        self
+    }
+
+    /// Sets the longest pause. Call it before the body is read.
+    pub fn set_idle_timeout(&mut self, timeout: Duration) {
+        self.idle_timeout = timeout;
     }
 
     /// Counts the flow-control window against `shares` whenever no reader waits for data, because only then can it fill.
@@ -94,10 +111,13 @@ impl Http2Body {
             Poll::Ready(None) => Poll::Ready(None),
             Poll::Pending => {
                 self.deadline.arm_once(self.idle_timeout);
-                match self.deadline.poll_expired(cx) {
-                    Poll::Ready(()) => Poll::Ready(Some(Err(BodyError::Timeout))),
-                    Poll::Pending => Poll::Pending,
+                while self.deadline.poll_expired(cx).is_ready() {
+                    if !self.is_responding.as_ref().is_some_and(|it| it.get()) {
+                        return Poll::Ready(Some(Err(BodyError::Timeout)));
+                    }
+                    self.deadline.arm(self.idle_timeout);
                 }
+                Poll::Pending
             }
         }
     }
@@ -123,7 +143,11 @@ impl Http2Body {
 
     fn classify(&self, error: hyper::Error) -> BodyError {
         let is_aborted = error.is_canceled() || error.is_closed() || error.is_incomplete_message();
+        let stream = self.stream.as_ref();
         match self.sender {
+            _ if stream.is_some_and(ActiveStream::is_request_too_large) => {
+                BodyError::RequestTooLarge
+            }
             Sender::Client if is_aborted => BodyError::ClientAborted,
             Sender::Upstream if is_aborted => BodyError::UpstreamAborted,
             Sender::Client | Sender::Upstream => BodyError::Http2(error),

@@ -49,13 +49,12 @@ pub(super) async fn serve<H: Handler>(
         let worker = Rc::clone(&worker);
         let streams = Rc::clone(&streams);
         hyper::service::service_fn(move |request: Request<Incoming>| {
-            let exchange = StreamGuard::begin(&streams);
+            let mut exchange = StreamGuard::begin(&streams);
             let worker = Rc::clone(&worker);
             let info = Rc::clone(&info);
-            let streams = Rc::clone(&streams);
             async move {
                 let grpc = GrpcProtocol::from_headers(request.headers());
-                let response = handle_request(&worker, request, grpc, &info, &streams).await;
+                let response = handle_request(&worker, request, grpc, &info, &mut exchange).await;
                 let is_grpc = grpc.is_some()
                     && GrpcProtocol::from_headers(response.headers()) == Some(GrpcProtocol::Native);
                 Ok::<_, Infallible>(response.map(|body| exchange.into_response_body(body, is_grpc)))
@@ -145,10 +144,10 @@ async fn handle_request<H: Handler>(
     mut request: Request<Incoming>,
     grpc: Option<GrpcProtocol>,
     info: &Rc<ConnectionInfo>,
-    streams: &Rc<Streams>,
+    exchange: &mut StreamGuard,
 ) -> Response<Body> {
     let handshake = Handshake::take(&mut request);
-    let mut request = match normalise(request, worker) {
+    let mut request = match normalise(request, worker, exchange) {
         Ok(request) => request,
         Err(rejection) => {
             worker.handler.rejected(rejection);
@@ -187,10 +186,10 @@ async fn handle_request<H: Handler>(
             let Some((response, copying)) = opened else {
                 return status_only(StatusCode::BAD_GATEWAY);
             };
-            let exchange = StreamGuard::begin(streams);
+            let tunnel = StreamGuard::begin(&exchange.streams);
             tokio::task::spawn_local(async move {
                 copying.await;
-                drop(exchange.into_response_body(Body::Empty, false));
+                drop(tunnel.into_response_body(Body::Empty, false));
             });
             response
         }
@@ -219,6 +218,7 @@ fn status_only(status: StatusCode) -> Response<Body> {
 fn normalise<H: Handler>(
     request: Request<Incoming>,
     worker: &Worker<H>,
+    exchange: &mut StreamGuard,
 ) -> Result<Request<Body>, Rejection> {
     let limits = &worker.limits;
     let (mut parts, incoming) = request.into_parts();
@@ -260,13 +260,8 @@ fn normalise<H: Handler>(
         {
             return Err(Rejection::BodyTooLarge);
         }
-        let timeout = limits.body_timeout;
-        Body::Http2(Box::new(Http2Body::new(
-            incoming,
-            Sender::Client,
-            max,
-            timeout,
-        )))
+        let body = Http2Body::new(incoming, Sender::Client, max, limits.body_timeout);
+        Body::Http2(Box::new(body.with_response(exchange.watch_response())))
     };
     Ok(Request::from_parts(parts, body))
 }

@@ -51,8 +51,10 @@ impl Streams {
 
 /// Guard that counts a stream as active, so that its connection is not idle.
 pub(super) struct StreamGuard {
-    streams: Rc<Streams>,
+    pub(super) streams: Rc<Streams>,
     has_responded: bool,
+    /// Tells the request's body whether the response is being sent.
+    is_responding: Option<Rc<Cell<bool>>>,
 }
 
 impl StreamGuard {
@@ -61,12 +63,19 @@ impl StreamGuard {
         StreamGuard {
             streams: Rc::clone(streams),
             has_responded: false,
+            is_responding: None,
         }
+    }
+
+    /// Returns a flag that is set from the head of the response to its end.
+    pub(super) fn watch_response(&mut self) -> Rc<Cell<bool>> {
+        Rc::clone(self.is_responding.get_or_insert_default())
     }
 
     /// Moves the guard into the response body.
     pub(super) fn into_response_body(mut self, body: Body, is_grpc: bool) -> GuardedBody {
         self.has_responded = true;
+        self.is_responding.iter().for_each(|it| it.set(true));
         GuardedBody {
             // Trailers cannot end a body before its announced length.
             has_grpc_trailers: is_grpc && body.size_hint().exact().is_none(),
@@ -79,6 +88,7 @@ impl StreamGuard {
 
 impl Drop for StreamGuard {
     fn drop(&mut self) {
+        self.is_responding.iter().for_each(|it| it.set(false));
         let streams = &self.streams;
         streams.active.set(streams.active.get() - 1);
         let count = if self.has_responded {

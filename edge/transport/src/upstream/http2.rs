@@ -1,41 +1,39 @@
 //! Exchanges over HTTP/2 connections, which hyper drives in tasks of this worker.
 
 use std::{
-    cell::{Cell, RefCell},
+    cell::RefCell,
     future::{Future, poll_fn},
     io,
     pin::{Pin, pin},
-    rc::{Rc, Weak},
-    task::{Context, Poll},
-    time::{Duration, Instant},
+    rc::Rc,
+    task::Poll,
+    time::Duration,
 };
 
-use bytes::Bytes;
 use http::{
     Request, Uri, Version, header,
     uri::{Parts as UriParts, PathAndQuery, Scheme},
 };
-use http_body::{Body as _, Frame, SizeHint};
-use hyper::client::conn::http2::{Builder, SendRequest};
+use http_body::Body as _;
+use hyper::client::conn::http2::Builder;
 use hyper_util::rt::{TokioIo, TokioTimer};
 
 use super::{
     TimeoutPhase, UpstreamError, UpstreamReply, http1,
-    http2_memory::{connection_window, counted},
+    http2_connections::{Http2Connection, INITIAL_STREAMS},
+    http2_memory::counted,
+    http2_upload::{Upload, UploadState},
     limit::ConnectionPermit,
     pool::{LeasedConnection, Pool},
     repeat::{KeptBody, tolerates_duplicate},
 };
 use crate::{
-    body::{Body, BodyError, Http2Body, Sender},
+    body::{Body, Http2Body, Sender},
     h1::{strip_for_http2, strip_hop_by_hop},
     message::{self, RequestParts},
     runtime::LocalExecutor,
     timers::Deadline,
 };
-
-/// Streams of one connection where the configuration sets no limit: what servers usually allow.
-const STREAMS_MAX: usize = 100;
 
 /// Idle time after which an upstream is pinged, and the timeout for its acknowledgement.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
@@ -43,68 +41,6 @@ const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Largest response header list in bytes.
 const HEADER_LIST_BYTES_MAX: u32 = 64 * 1024;
-
-/// The HTTP/2 connections of one pool.
-#[derive(Default)]
-pub(super) struct Http2Connections {
-    open: RefCell<Vec<Http2Connection>>,
-    /// Held while a connection is opened, so that a burst of requests opens one.
-    opening: tokio::sync::Mutex<()>,
-    /// Number of failed connection attempts.
-    failures: Cell<u64>,
-    /// Error of the last failed attempt.
-    failure: RefCell<Option<UpstreamError>>,
-    /// Set once the upstream has chosen HTTP/1 by ALPN.
-    uses_http1: Cell<bool>,
-}
-
-#[derive(Clone)]
-struct Http2Connection {
-    sender: SendRequest<Body>,
-    streams: Rc<Cell<usize>>,
-    last_used: Rc<Cell<Instant>>,
-    has_responded: Rc<Cell<bool>>,
-}
-
-/// Guard that counts one active stream of a connection.
-pub(crate) struct ActiveStream(Rc<Cell<usize>>);
-
-impl Drop for ActiveStream {
-    fn drop(&mut self) {
-        self.0.set(self.0.get() - 1);
-    }
-}
-
-impl Http2Connection {
-    fn begin(&self) -> ActiveStream {
-        self.streams.set(self.streams.get() + 1);
-        self.last_used.set(Instant::now());
-        ActiveStream(Rc::clone(&self.streams))
-    }
-}
-
-impl Http2Connections {
-    /// Returns the least busy connection that has capacity for a stream.
-    fn pick(&self, streams_max: usize) -> Option<Http2Connection> {
-        let mut open = self.open.borrow_mut();
-        open.retain(|connection| !connection.sender.is_closed());
-        open.iter()
-            .filter(|connection| connection.streams.get() < streams_max)
-            .min_by_key(|connection| connection.streams.get())
-            .cloned()
-    }
-
-    /// Closes connections without streams that were idle too long; returns whether none is left.
-    pub(super) fn sweep(&self, timeout: Duration) -> bool {
-        let mut open = self.open.borrow_mut();
-        open.retain(|connection| {
-            let is_idle =
-                connection.streams.get() == 0 && connection.last_used.get().elapsed() >= timeout;
-            !is_idle && !connection.sender.is_closed()
-        });
-        open.is_empty()
-    }
-}
 
 enum Ready {
     Http2(Http2Connection),
@@ -128,32 +64,26 @@ pub(super) async fn send(
         Ready::Http1(leased) => return http1::send(pool, leased, &parts, body).await,
     };
     parts.interim.set_sending();
-    let (is_reused, streams) = (
-        connection.has_responded.get(),
-        Rc::clone(&connection.streams),
-    );
-    let is_repeatable = is_reused && tolerates_duplicate(pool, &parts);
-    // GOAWAY, with which an upstream closes a kept connection, lets a request of any method be repeated.
-    let records = is_repeatable || (is_reused && !body.is_long_stream());
-    let copy = KeptBody::of(&mut body, &parts, records, pool).map(|body| (parts.clone(), body));
+    let usage = Rc::clone(&connection.usage);
+    let is_repeatable = usage.has_responded.get() && tolerates_duplicate(pool, &parts);
+    // An unprocessed request of any method can be repeated. A gRPC call has no length, so the start of each stream is kept.
+    let copy = KeptBody::of(&mut body, &parts, true, pool).map(|body| (parts.clone(), body));
     let request = translate(pool, parts, body)?;
     let failure = match exchange(pool, connection, request).await {
         Ok(reply) => return Ok(reply),
         Err(failure) => failure,
     };
-    let is_lost = is_connection_loss(&failure.error);
-    if is_lost {
+    let (is_lost, unprocessed) = (
+        is_connection_loss(&failure.error),
+        unprocessed(&failure.error),
+    );
+    if is_lost || unprocessed.is_some_and(h2::Error::is_go_away) {
         // Its task may not have ended yet.
-        pool.http2
-            .open
-            .borrow_mut()
-            .retain(|other| !Rc::ptr_eq(&other.streams, &streams));
+        pool.http2.remove(&usage);
     }
     let retry = match (failure.unsent, copy) {
         (Some(request), _) => *request,
-        (None, Some((parts, body)))
-            if is_unprocessed(&failure.error) || (is_lost && is_repeatable) =>
-        {
+        (None, Some((parts, body))) if unprocessed.is_some() || (is_lost && is_repeatable) => {
             translate(pool, parts, body.into_body().ok_or(failure.error)?)?
         }
         _ => return Err(failure.error),
@@ -168,15 +98,15 @@ pub(super) async fn send(
     }
 }
 
-/// Whether the upstream reports that it did not process the request (RFC 9113 §8.7):
+/// Returns the upstream's report that it did not process the request (RFC 9113 §8.7):
 /// REFUSED_STREAM, or GOAWAY with an earlier last stream.
-fn is_unprocessed(error: &UpstreamError) -> bool {
+fn unprocessed(error: &UpstreamError) -> Option<&h2::Error> {
     let UpstreamError::Http2(error) = error else {
-        return false;
+        return None;
     };
     let cause =
         std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<h2::Error>());
-    cause.is_some_and(|cause| {
+    cause.filter(|cause| {
         let is_stream_rejected =
             cause.is_reset() && cause.reason() == Some(h2::Reason::REFUSED_STREAM);
         cause.is_remote() && (is_stream_rejected || cause.is_go_away())
@@ -202,13 +132,13 @@ async fn exchange(
     mut connection: Http2Connection,
     request: Request<Body>,
 ) -> Result<UpstreamReply, Failure> {
-    let stream = connection.begin();
     let options = pool.target.options();
     let progress = Rc::new(UploadState {
         read_deadline: Deadline::new(),
         read_timeout: options.read_timeout,
         failure: RefCell::default(),
     });
+    let stream = connection.begin(&progress);
     progress.read_deadline.arm(options.read_timeout);
     let request = request.map(|body| Upload::of(body, &progress));
     let mut sending = pin!(connection.sender.try_send_request(request));
@@ -242,18 +172,15 @@ async fn exchange(
             });
         }
     };
-    connection.has_responded.set(true);
+    connection.usage.has_responded.set(true);
+    progress.read_deadline.disarm();
     let idle_timeout = options.idle_timeout;
     let mut response = response.map(|incoming| {
         if incoming.is_end_stream() {
             return Body::Empty;
         }
         let body = Http2Body::new(incoming, Sender::Upstream, None, idle_timeout);
-        counted(
-            Body::Http2(Box::new(body.with_stream(stream))),
-            pool,
-            streams_max(pool),
-        )
+        counted(Body::Http2(Box::new(body.with_stream(stream))), pool)
     });
     strip_hop_by_hop(response.headers_mut());
     Ok(UpstreamReply {
@@ -262,70 +189,10 @@ async fn exchange(
     })
 }
 
-/// Upload state, shared with the exchange until the response arrives.
-struct UploadState {
-    /// Armed while waiting for the upstream.
-    read_deadline: Deadline,
-    read_timeout: Duration,
-    /// Why the body failed; the upstream only sees a reset.
-    failure: RefCell<Option<BodyError>>,
-}
-
-/// A streaming request body that pauses the read timeout while it waits for the client.
-struct Upload {
-    body: Body,
-    /// Dangling once there is a response.
-    progress: Weak<UploadState>,
-}
-
-impl Upload {
-    fn of(body: Body, progress: &Rc<UploadState>) -> Body {
-        if body.is_replayable() {
-            return body;
-        }
-        Body::stream(Upload {
-            body,
-            progress: Rc::downgrade(progress),
-        })
-    }
-}
-
-impl http_body::Body for Upload {
-    type Data = Bytes;
-    type Error = BodyError;
-
-    fn poll_frame(
-        mut self: Pin<&mut Self>,
-        cx: &mut Context<'_>,
-    ) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
-        let polled = Pin::new(&mut self.body).poll_frame(cx);
-        let Some(progress) = self.progress.upgrade() else {
-            return polled;
-        };
-        match polled {
-            Poll::Pending => progress.read_deadline.disarm(),
-            Poll::Ready(Some(Err(error))) => {
-                progress.failure.replace(Some(error));
-                return Poll::Ready(Some(Err(BodyError::ClientAborted)));
-            }
-            Poll::Ready(_) => progress.read_deadline.arm(progress.read_timeout),
-        }
-        polled
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.body.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        self.body.size_hint()
-    }
-}
-
 /// Returns a connection with capacity for a stream, opening one if needed and the limit allows.
 async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     let connections = &pool.http2;
-    let streams_max = streams_max(pool);
+    let streams_max = pool.windows.streams_max;
     if connections.uses_http1.get() {
         return Ok(Ready::Http1(None));
     }
@@ -334,6 +201,7 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     }
     let failures = connections.failures.get();
     let _opening = connections.opening.lock().await;
+    connections.await_settings().await;
     if connections.uses_http1.get() {
         return Ok(Ready::Http1(None));
     }
@@ -351,7 +219,7 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
     // Streams cannot move between workers, so each worker may have one connection regardless of the
     // limit.
     if slot.is_none()
-        && let Some(full) = connections.pick(usize::MAX)
+        && let Some(full) = connections.least_busy(|_| true)
     {
         // Hyper queues the stream until the upstream allows another.
         return Ok(Ready::Http2(full));
@@ -362,15 +230,6 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
         connections.failure.replace(Some(copy_error(error)));
     }
     opened
-}
-
-fn streams_max(pool: &Pool) -> usize {
-    pool.target
-        .options()
-        .http2
-        .streams_max
-        .unwrap_or(STREAMS_MAX)
-        .max(1)
 }
 
 /// Copies a connect error for another request.
@@ -393,10 +252,11 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
     let mut builder = Builder::new(LocalExecutor);
     builder
         .timer(TokioTimer::new())
+        .initial_max_send_streams(INITIAL_STREAMS)
         .keep_alive_interval(PING_INTERVAL)
         .keep_alive_timeout(PING_TIMEOUT)
         .max_header_list_size(HEADER_LIST_BYTES_MAX);
-    let window = connection_window(pool);
+    let window = pool.windows.connection_bytes;
     if options
         .connection_window_bytes
         .is_some_and(|bytes| bytes > window)
@@ -407,10 +267,9 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
             "http2ConnectionWindowSize is capped by the memory budget"
         );
     }
-    builder.initial_connection_window_size(window);
-    if let Some(bytes) = options.stream_window_bytes {
-        builder.initial_stream_window_size(bytes);
-    }
+    builder
+        .initial_connection_window_size(window)
+        .initial_stream_window_size(pool.windows.stream_bytes);
     if let Some(bytes) = options.frame_bytes_max {
         builder.max_frame_size(bytes);
     }
@@ -421,18 +280,14 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
         Err(_) => return Err(UpstreamError::Timeout(TimeoutPhase::Connect)),
     };
     let open = pool.metrics.upstream_connection(permit);
+    let driver = Rc::new(RefCell::new(driver));
+    let connection = Http2Connection::new(sender, &driver);
     tokio::task::spawn_local(async move {
         let _held = (open, slot);
-        if let Err(error) = driver.await {
+        if let Err(error) = poll_fn(|cx| Pin::new(&mut *driver.borrow_mut()).poll(cx)).await {
             tracing::debug!(%error, "upstream connection closed");
         }
     });
-    let connection = Http2Connection {
-        sender,
-        streams: Rc::default(),
-        has_responded: Rc::default(),
-        last_used: Rc::new(Cell::new(Instant::now())),
-    };
     pool.http2.open.borrow_mut().push(connection.clone());
     Ok(Ready::Http2(connection))
 }

@@ -7,7 +7,9 @@ mod connect;
 mod error;
 mod http1;
 mod http2;
+mod http2_connections;
 mod http2_memory;
+mod http2_upload;
 mod limit;
 mod metrics;
 mod pool;
@@ -41,6 +43,6 @@ pub use self::{
     uri::{TargetPath, upstream_target, upstream_uri},
 };
 pub(crate) use self::{
-    http2::ActiveStream,
+    http2_connections::ActiveStream,
     reply::{TunnelTap, UpgradedPeer},
 };

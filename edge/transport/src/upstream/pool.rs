@@ -20,7 +20,8 @@ use tokio::sync::oneshot;
 use super::{
     UpgradedIo, UpgradedPeer, UpstreamError, UpstreamTarget,
     connect::{Connected, connect},
-    http2::Http2Connections,
+    http2_connections::Http2Connections,
+    http2_memory::Windows,
     limit::{ConnectionLimit, ConnectionPermit},
     metrics::{PoolMetrics, UpstreamConnectionGuard},
     resolve::Resolver,
@@ -98,6 +99,7 @@ pub(super) struct PoolLimits {
     pub(super) limit: Arc<ConnectionLimit>,
     pub(super) share: usize,
     pub(super) shares: ApiShares,
+    /// The largest HTTP/2 window that the memory budget allows.
     pub(super) window_bytes_max: u32,
 }
 
@@ -110,8 +112,7 @@ pub(super) struct Pool {
     pub(super) shares: ApiShares,
     /// Whether it may exceed those shares.
     is_exempt: bool,
-    /// The largest HTTP/2 window that the memory budget allows.
-    pub(super) window_bytes_max: u32,
+    pub(super) windows: Windows,
     limit: Arc<ConnectionLimit>,
     /// Connections that stay here while exchanges of other workers wait too.
     share: usize,
@@ -142,6 +143,7 @@ impl Pool {
         metrics: Arc<PoolMetrics>,
     ) -> Pool {
         Pool {
+            windows: Windows::new(target.options().http2, limits.window_bytes_max),
             target,
             resolver,
             http2: Http2Connections::default(),
@@ -150,7 +152,6 @@ impl Pool {
             share: limits.share,
             shares: limits.shares,
             is_exempt: limits.is_exempt,
-            window_bytes_max: limits.window_bytes_max,
             idle: RefCell::new(Vec::new()),
             held: Rc::default(),
             waiters: RefCell::default(),
