@@ -11,8 +11,8 @@ use crate::chain::validity_of;
 /// What was expected in place of a chain or a key. It quotes neither.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeyPairError {
-    /// The chain does not parse.
-    #[error("X.509 certificates in PEM")]
+    /// The chain does not parse, or TLS cannot use its first certificate.
+    #[error("X.509 certificates of version 3 in PEM")]
     Chain,
     /// The key does not parse, or TLS cannot use it.
     #[error("a private key in PEM without a password: RSA of at least 2048 bits, ECDSA or Ed25519")]
