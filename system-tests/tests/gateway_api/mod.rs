@@ -6,3 +6,4 @@ mod fixture;
 mod guide;
 mod listeners;
 mod manifests;
+mod services;

@@ -17,7 +17,7 @@ use super::{
     consul::{Consul, ConsulSource},
     dns::{Dns, DnsSource},
     kubernetes,
-    kubernetes::{KubernetesSource, SliceWatches, WatchScope},
+    kubernetes::{KubernetesSource, PortSelector, SliceWatches, WatchScope},
     provider::Provider,
 };
 use crate::{
@@ -174,7 +174,7 @@ pub(super) fn compile(
                     token_file: kubernetes.token_file.as_deref().map(Into::into),
                 },
                 service: kubernetes.service.as_str().into(),
-                port: kubernetes.port.as_deref().map(Into::into),
+                port: PortSelector::new(kubernetes.port.as_deref(), kubernetes.renames),
             }))
         }
         DiscoverySource::Dns(dns) => Ok(Source::Dns(dns_source(dns, &field)?)),

@@ -19,18 +19,18 @@ use tidegate_edge_transport::upstream::{
 };
 use tidegate_model::{
     ApiId,
-    api::{DiscoveryConfiguration, KUBERNETES_DISCOVERY, Service},
+    api::{DiscoveryConfiguration, DiscoverySource, KUBERNETES_DISCOVERY, PortRenames, Service},
     gateway::{BackendTls, ServiceTarget, Target, Upstream},
 };
 use tidegate_net::AddressRule;
 
 use super::{Endpoints, HttpEndpointFactory, PropagatedHeaders};
 
-/// Connections to one endpoint.
-const CONNECTIONS_MAX: usize = 1024;
+/// Connections to one endpoint. A route has no setting for this and each event stream needs one, so the shares are its real limit.
+const CONNECTIONS_MAX: usize = 16 * 1024;
 
-/// How long a response body may be silent. A route has no setting for this, and its streams may be watches.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(3600);
+/// How long a response body or a gRPC request may be silent. A route has no setting for this, and its streams may be watches.
+pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(3600);
 
 /// The only group of an upstream, in the form that [`Endpoints`] can share.
 pub(crate) type Groups = [CompiledGroup<HttpEndpointFactory>];
@@ -38,7 +38,7 @@ pub(crate) type Groups = [CompiledGroup<HttpEndpointFactory>];
 /// Everything that decides the endpoints and connections of an upstream.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct UpstreamSpec {
-    /// The API whose shares count the connections.
+    /// The ID of the shares that count the connections.
     pub(crate) api: ApiId,
     pub(crate) upstream: Upstream,
     pub(crate) identity: Option<ClientIdentity>,
@@ -87,10 +87,12 @@ impl UpstreamSpec {
                 namespace,
                 name,
                 port_name,
-            }) => match port_name {
-                Some(port) => format!("{namespace}/{name}:{port}"),
-                None => format!("{namespace}/{name}"),
-            },
+                target_port,
+            }) => {
+                let ports = port_name.iter().cloned();
+                let ports = ports.chain(target_port.map(|it| it.to_string()));
+                ports.fold(format!("{namespace}/{name}"), |all, it| all + ":" + &it)
+            }
             Target::Address(address) => format!("{}:{}", address.host, address.port),
             Target::Invalid(_) => String::new(),
         };
@@ -197,5 +199,11 @@ fn in_own_cluster(
         override_configuration: false,
         configuration: json!({"namespace": target.namespace, "service": target.name, "port": target.port_name}),
     };
-    first_violation(service.discovery(), path)
+    let mut configuration = first_violation(service.discovery(), path)?;
+    if let DiscoverySource::Kubernetes(source) = &mut configuration.source {
+        source.renames = PortRenames::Followed {
+            target_port: target.target_port,
+        };
+    }
+    Ok(configuration)
 }

@@ -71,6 +71,7 @@ impl<'a> Resolver<'a> {
                 namespace: key.namespace,
                 name: key.name,
                 port_name: port.name.clone(),
+                target_port: port.target(),
             }),
             http2: self.route.kind == ObjectKind::GrpcRoute || protocol == "kubernetes.io/h2c",
             tls,

@@ -33,7 +33,7 @@ pub fn route(ctx: &Context<'_>, key: &Key, stored: &[Parent]) -> (RouteSummary, 
     let mut resolver = Resolver::new(ctx.cluster, key);
     let (mut rules, errors) = rules::translate(&mut resolver, &object.spec.rules);
     if key.kind == ObjectKind::GrpcRoute {
-        rules.iter_mut().for_each(grpc::require_content_type);
+        rules.iter_mut().for_each(grpc::adapt);
     }
     summary.references = resolver.references.into_iter().collect();
     summary.unresolved = resolver.unresolved.map(Box::new);

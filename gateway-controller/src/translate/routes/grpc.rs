@@ -2,8 +2,14 @@
 
 use tidegate_model::gateway::{PathMatch, Rule, ValueMatch};
 
+/// Lifts the edge's request timeout. A GRPCRoute has no field to raise it, and each call has its client's deadline.
+pub(super) fn adapt(rule: &mut Rule) {
+    rule.timeouts.request_ms = Some(0);
+    require_content_type(rule);
+}
+
 /// Leaves other requests than gRPC to the host's HTTPRoutes, if a match covers every path.
-pub(super) fn require_content_type(rule: &mut Rule) {
+fn require_content_type(rule: &mut Rule) {
     rule.matches = rule.effective_matches().into_owned();
     for one in rule
         .matches

@@ -40,3 +40,8 @@ fn a_rule_for_every_method_takes_only_grpc_from_an_http_route() {
     assert!(content_type.is_match("application/grpc+proto"));
     assert!(!content_type.is_match("application/json"));
 }
+
+#[test]
+fn a_call_has_only_the_deadline_of_its_client() {
+    assert_eq!(translate("{}")[0].timeouts.request_ms, Some(0));
+}

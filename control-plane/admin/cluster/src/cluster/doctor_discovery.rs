@@ -63,10 +63,15 @@ pub(super) async fn check(
     let mut messages = Vec::new();
     for ([environment, ..], (group, mut edges)) in failing.into_iter().take(FINDINGS_MAX) {
         edges.sort_unstable();
+        // The groups of routes have no API name.
+        let api = match group.api_name.is_empty() {
+            true => &group.api_id,
+            false => &group.api_name,
+        };
         messages.push(format!(
             "in {environment}, the discovery of the group {:?} of the API {:?} fails on {}: {}",
             shorten(&group.group),
-            shorten(&group.api_name),
+            shorten(api),
             names(edges.into_iter()),
             shorten(&group.last_error)
         ));

@@ -1,6 +1,7 @@
 //! Kubernetes: the watcher of `kube` lists and watches the EndpointSlices of a namespace, through the edge's upstream
 //! client. All groups with the same server, credentials and namespace read one cache.
 
+mod port;
 mod provider;
 mod reflector;
 mod slices;
@@ -9,5 +10,8 @@ mod tests;
 mod token;
 mod transport;
 
-pub(crate) use self::provider::{KubernetesSource, SliceWatches};
 pub(super) use self::transport::{RESPONSE_TIMEOUT, WatchScope};
+pub(crate) use self::{
+    port::PortSelector,
+    provider::{KubernetesSource, SliceWatches},
+};

@@ -10,6 +10,7 @@ use tidegate_edge_transport::upstream::UpstreamPools;
 use tokio::{sync::watch, task::AbortHandle};
 
 use super::{
+    port::PortSelector,
     reflector::{Cache, Reflector},
     transport::WatchScope,
 };
@@ -23,7 +24,7 @@ use crate::discovery::{
 pub(crate) struct KubernetesSource {
     pub(in crate::discovery) scope: WatchScope,
     pub(in crate::discovery) service: Box<str>,
-    pub(in crate::discovery) port: Option<Box<str>>,
+    pub(in crate::discovery) port: PortSelector,
 }
 
 /// The running watches. Each stops with its last subscriber.
@@ -87,7 +88,7 @@ struct Subscriber {
 impl Subscriber {
     /// Returns what has not been reported yet.
     fn take_change(&mut self) -> Option<Result<Vec<Instance>, DiscoveryError>> {
-        let KubernetesSource { service, port, .. } = &self.source;
+        let KubernetesSource { service, port, .. } = &mut self.source;
         let cache = self.cache.borrow_and_update();
         let version = cache.slices.as_ref().map(|slices| slices.version(service));
         let is_unchanged = std::mem::replace(&mut self.version, version) == version;
@@ -101,7 +102,7 @@ impl Subscriber {
             Some(_) => {}
             None => self.generation = cache.generation,
         }
-        Some(cache.slices.as_ref()?.instances(service, port.as_deref()))
+        Some(cache.slices.as_ref()?.instances(service, port))
     }
 }
 

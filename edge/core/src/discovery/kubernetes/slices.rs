@@ -1,10 +1,11 @@
 //! The serving endpoints of EndpointSlices (`discovery.k8s.io/v1`).
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};
 use kube::ResourceExt as _;
 
+use super::port::PortSelector;
 use crate::discovery::{
     INSTANCES_MAX, Instance, instance::PRIORITY_LAST, provider::DiscoveryError,
 };
@@ -96,64 +97,21 @@ impl Slices {
     pub(super) fn instances(
         &self,
         service: &str,
-        port: Option<&str>,
+        port: &mut PortSelector,
     ) -> Result<Vec<Instance>, DiscoveryError> {
-        let mut all: Vec<Instance> = Vec::new();
         let service = self.services.get(service).into_iter();
         let slices = Vec::from_iter(service.flat_map(|it| it.slices.values()));
-        let mut has_port = false;
-        for slice in &slices {
-            if let Some(port) = select_port(&slice.ports, port)? {
-                has_port = true;
+        let ports = port.select(&Vec::from_iter(slices.iter().map(|it| &*it.ports)))?;
+        let mut all: Vec<Instance> = Vec::new();
+        for (slice, port) in slices.iter().zip(ports) {
+            if let Some(port) = port {
                 all.extend(slice.endpoints.iter().map(|it| it.instance(port)));
-            }
-        }
-        if !has_port {
-            let others = port_list(slices.iter().flat_map(|it| tcp_ports(&it.ports)));
-            if !others.is_empty() {
-                return Err(DiscoveryError::UnknownPort(others));
             }
         }
         all.sort();
         all.dedup_by(|one, other| one.id == other.id);
         Ok(all)
     }
-}
-
-/// Returns the TCP port whose name or number is `selector`, or the only port if there is no
-/// selector. A slice's ports are not in the order of the Service, so the first one cannot be a
-/// default.
-fn select_port(
-    ports: &[EndpointPort],
-    selector: Option<&str>,
-) -> Result<Option<u16>, DiscoveryError> {
-    if selector.is_none() && tcp_ports(ports).count() > 1 {
-        return Err(DiscoveryError::AmbiguousPort(port_list(tcp_ports(ports))));
-    }
-    let found = tcp_ports(ports).find(|(name, number)| {
-        selector.is_none_or(|selector| *name == selector || selector.parse() == Ok(*number))
-    });
-    Ok(found.map(|(_, number)| number))
-}
-
-fn tcp_ports(ports: &[EndpointPort]) -> impl Iterator<Item = (&str, u16)> {
-    ports
-        .iter()
-        .filter(|port| port.protocol.as_deref().is_none_or(|it| it == "TCP"))
-        .filter_map(|port| {
-            let number = u16::try_from(port.port?)
-                .ok()
-                .filter(|number| *number > 0)?;
-            Some((port.name.as_deref().unwrap_or_default(), number))
-        })
-}
-
-fn port_list<'a>(ports: impl Iterator<Item = (&'a str, u16)>) -> String {
-    let texts = ports.map(|(name, number)| match name {
-        "" => number.to_string(),
-        _ => format!("{name} ({number})"),
-    });
-    Vec::from_iter(texts.collect::<BTreeSet<_>>()).join(", ")
 }
 
 impl ServingEndpoint {

@@ -1,8 +1,9 @@
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
-use tidegate_model::api::{DiscoverySource, KUBERNETES_DISCOVERY, Service};
+use tidegate_model::api::{DiscoverySource, KUBERNETES_DISCOVERY, PortRenames, Service};
 
 use super::{
+    port::PortSelector,
     slices::{SERVICE_LABEL, Slices},
     token::bearer,
 };
@@ -14,7 +15,12 @@ fn slice(name: &str, endpoints: &Value, ports: &Value) -> EndpointSlice {
     serde_json::from_value(object).unwrap()
 }
 
+fn named(port: Option<&str>) -> PortSelector {
+    PortSelector::new(port, PortRenames::Reported)
+}
+
 fn found(slices: &Slices, port: Option<&str>) -> Vec<String> {
+    let port = &mut named(port);
     let instances = slices.instances("web", port).unwrap();
     let texts = instances
         .iter()
@@ -76,18 +82,51 @@ fn a_port_is_chosen_by_name_or_number() {
     }
     for wanted in ["dns", "htpp", "80"] {
         let error = slices
-            .instances("web", Some(wanted))
+            .instances("web", &mut named(Some(wanted)))
             .unwrap_err()
             .to_string();
         assert!(
             error.ends_with("one of 81, admin (9090), http (8080)"),
             "{error}"
         );
-        assert!(slices.instances("absent", Some(wanted)).unwrap().is_empty());
+        assert!(
+            slices
+                .instances("absent", &mut named(Some(wanted)))
+                .unwrap()
+                .is_empty()
+        );
     }
-    let error = slices.instances("web", None);
+    let error = slices.instances("web", &mut named(None));
     let expected = "the service has several ports; set `port` to one of admin (9090), http (8080)";
     assert_eq!(error.unwrap_err().to_string(), expected);
+}
+
+#[test]
+fn only_a_route_follows_a_renamed_port() {
+    let followed = |target_port| PortRenames::Followed { target_port };
+    let all = [PortRenames::Reported, followed(None), followed(Some(1))];
+    for (ports, expected) in [
+        ([("new", 1), ("b", 2)], [None, Some(1), Some(1)]),
+        ([("b", 1), ("a", 2)], [Some(2), Some(2), Some(1)]),
+        ([("a", 3), ("b", 2)], [Some(3), Some(3), Some(3)]),
+        ([("c", 3), ("b", 2)], [None, None, None]),
+    ] {
+        let selected = all.map(|renames| {
+            let (mut selector, mut slices) =
+                (PortSelector::new(Some("a"), renames), Slices::default());
+            let [_, after] = [[("a", 1), ("b", 2)], ports].map(|ports| {
+                let ports = ports.map(|(name, port)| json!({"name": name, "port": port}));
+                slices.put(&slice(
+                    "a",
+                    &json!([{"addresses": ["10.0.0.1"]}]),
+                    &json!(ports),
+                ));
+                Some(slices.instances("web", &mut selector).ok()?[0].port)
+            });
+            after
+        });
+        assert_eq!(selected, expected, "{ports:?}");
+    }
 }
 
 #[test]

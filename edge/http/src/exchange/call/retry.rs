@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use tidegate_edge_core::discovery::{DiscoveredGroup, DiscoveryReport};
 use tidegate_model::gateway::Retry;
 use tidegate_policy::{Exchange, Failure};
 
@@ -10,7 +11,7 @@ use super::{
     failover::{self, Attempted, Attempts},
     transfer::Transfer,
 };
-use crate::exchange::failures::request_timeout;
+use crate::exchange::failures::{no_endpoint, request_timeout};
 
 /// The endpoints that one attempt tries to connect to.
 const CONNECTS_MAX: usize = 10;
@@ -32,8 +33,21 @@ pub(in crate::exchange) async fn forward(
     match failover::run(&mut attempts, "", exchange, transfer).await {
         Ok(_status) => Ok(()),
         Err(AttemptError::Slow) => Err(request_timeout()),
+        Err(AttemptError::NoEndpoint) => Err(without_endpoints(transfer)),
         Err(error) => Err(error.into_failure(exchange)),
     }
+}
+
+/// Names the Service, because a rule can have several and Kubernetes reports nothing on the route.
+fn without_endpoints(transfer: &Transfer<'_>) -> Box<Failure> {
+    let groups = transfer.route.backend.endpoints.groups();
+    let Some(group) = groups.first().and_then(|it| DiscoveredGroup::of("", it)) else {
+        return no_endpoint();
+    };
+    let DiscoveryReport { group, cause, .. } = group.report();
+    let separator = if cause.is_empty() { "" } else { ": " };
+    let cause = format!("the Service {group} has no ready endpoints{separator}{cause}");
+    Box::new(no_endpoint().with_cause(cause))
 }
 
 struct RouteAttempts<'a> {

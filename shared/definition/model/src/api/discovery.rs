@@ -83,12 +83,26 @@ pub struct KubernetesDiscovery {
     pub service: String,
     /// Port name or number; defaults to the first port of a slice.
     pub port: Option<String>,
+    /// What happens when that port gets another name.
+    pub renames: PortRenames,
     /// Token file, re-read for every request; `None` sends no token.
     pub token_file: Option<String>,
     /// CA file for the API server; if absent, `ssl` applies.
     pub ca_file: Option<String>,
     /// TLS towards the API server.
     pub ssl: SslOptions,
+}
+
+/// The effect of renaming the port of a Kubernetes service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PortRenames {
+    /// The group has no endpoints until its author corrects the name.
+    Reported,
+    /// The pods keep their requests, because a controller will update the name.
+    Followed {
+        /// The number of the port in the pods, if it is known.
+        target_port: Option<u16>,
+    },
 }
 
 /// DNS records.
@@ -258,6 +272,7 @@ impl KubernetesDiscovery {
                 .unwrap_or_else(|| kubernetes::namespace.default_text().to_owned()),
             service: at.required_text(&kubernetes::service, limits::SHORT_TEXT),
             port: non_blank(at, &kubernetes::port),
+            renames: PortRenames::Reported,
             token_file: non_blank(at, &kubernetes::tokenFile)
                 .or_else(|| in_cluster_default(KUBERNETES_TOKEN)),
             ca_file: non_blank(at, &kubernetes::caFile)

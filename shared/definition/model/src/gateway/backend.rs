@@ -32,6 +32,8 @@ manifest_structs! {
         pub name: String => name: Text.required(),
         /// The name of its port, if it has several.
         pub port_name: Option<String> => portName: Text,
+        /// The number of that port in the pods. It takes precedence while the Service has it, so that a rename interrupts nothing.
+        pub target_port: Option<u16> => targetPort: PORT,
     }
 
     /// A server at a fixed address.
