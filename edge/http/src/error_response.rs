@@ -30,8 +30,22 @@ const TEXT: HeaderValue = HeaderValue::from_static("text/plain");
 /// Response body for a path that matches no API.
 pub(crate) const NO_CONTEXT_PATH: &str = "No context-path matches the request URI.";
 
+/// The response to a request that reaches no API.
+pub(crate) struct Unrouted {
+    /// The status in records and metrics. A gRPC client gets 200 instead.
+    pub(crate) status: StatusCode,
+    pub(crate) response: Box<message::Response>,
+}
+
+impl From<Box<message::Response>> for Unrouted {
+    fn from(response: Box<message::Response>) -> Self {
+        let status = response.status;
+        Self { status, response }
+    }
+}
+
 /// Returns the response for a path that matches no API.
-pub(crate) fn no_context_path(request: &Headers) -> message::Response {
+pub(crate) fn no_context_path(request: &Headers) -> Unrouted {
     unrouted(
         request,
         StatusCode::NOT_FOUND,
@@ -46,8 +60,8 @@ pub(crate) fn unrouted(
     status: StatusCode,
     code: Code,
     text: &'static str,
-) -> message::Response {
-    let mut response = message::Response::new(status, Body::full(text));
+) -> Unrouted {
+    let mut response = Box::new(message::Response::new(status, Body::full(text)));
     response.headers.set(CONTENT_TYPE, TEXT);
     if let Some(grpc) = request
         .find(&CONTENT_TYPE)
@@ -55,7 +69,7 @@ pub(crate) fn unrouted(
     {
         grpc.rewrite(&mut response, code, text);
     }
-    response
+    Unrouted { status, response }
 }
 
 /// Response templates of an API: by error key, then by media type.

@@ -1,11 +1,12 @@
-//! Keeps an API from having the ID of a gateway's keyless API, whose analytics and logs it would get.
+//! Keeps an API from having the ID of a gateway's keyless API, whose analytics and logs it would get. The IDs that continue
+//! with a slash belong to the shares of the gateway's namespaces.
 
 use tidegate_control_admin_core::{AdminError, PreparedWrite, dry_run};
 use tidegate_model::{
     Violation,
     gateway::{KEYLESS_API_PREFIX, keyless_api_id},
 };
-use tidegate_state::{Collection as _, Op, StateReader, query};
+use tidegate_state::{ApiId, Collection as _, EnvironmentId, Op, StateReader, query};
 
 use crate::stored::GATEWAYS;
 
@@ -16,7 +17,8 @@ pub(crate) fn check(state: &dyn StateReader, write: &PreparedWrite) -> Result<()
         match op {
             Op::PutApi(op) => {
                 let id = op.record.id.as_str();
-                if let Some(name) = id.strip_prefix(KEYLESS_API_PREFIX)
+                if let Some(rest) = id.strip_prefix(KEYLESS_API_PREFIX)
+                    && let Some(name) = rest.split('/').next()
                     && query::api(state, &op.environment, &op.record.id)?.is_none()
                 {
                     let expected = format!("another ID: the gateway {name:?} uses this one");
@@ -25,8 +27,7 @@ pub(crate) fn check(state: &dyn StateReader, write: &PreparedWrite) -> Result<()
             }
             Op::PutDocument(op) if op.kind == GATEWAYS.kind => {
                 let name = op.record.id.as_str();
-                let id = keyless_api_id(name);
-                if query::api(state, &op.environment, &id)?.is_some()
+                if let Some(id) = taken_id(state, &op.environment, name)?
                     && GATEWAYS.get(state, &op.environment, name)?.is_none()
                 {
                     let expected = format!("another name: an API already has the ID {id}");
@@ -46,10 +47,29 @@ pub(crate) fn check(state: &dyn StateReader, write: &PreparedWrite) -> Result<()
     let after = dry_run::after(state, write)?;
     for (environment, name, violation) in candidates {
         if GATEWAYS.get(&after, environment, name)?.is_some()
-            && query::api(&after, environment, &keyless_api_id(name))?.is_some()
+            && taken_id(&after, environment, name)?.is_some()
         {
             return Err(violation.into());
         }
     }
     Ok(())
+}
+
+/// Returns an ID of the gateway `name` that an API has.
+fn taken_id(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    name: &str,
+) -> Result<Option<ApiId>, AdminError> {
+    let id = keyless_api_id(name);
+    if query::api(state, environment, &id)?.is_some() {
+        return Ok(Some(id));
+    }
+    let prefix = format!("{id}/");
+    let next = query::apis(state, environment, Some(&prefix), 1)?
+        .items
+        .pop();
+    Ok(next
+        .map(|it| it.value.id)
+        .filter(|it| it.starts_with(&prefix)))
 }

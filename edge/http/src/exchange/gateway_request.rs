@@ -1,12 +1,16 @@
 //! Finds the rule, the API and the backend for a request on a port of a Gateway.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, rc::Rc};
 
-use http::{StatusCode, header::HOST};
+use http::{
+    StatusCode,
+    header::{CONTENT_TYPE, HOST},
+};
 use tidegate_edge_core::error_keys::{ROUTE_REQUEST_AMBIGUOUS, ROUTE_REQUEST_RESERVED};
 use tidegate_edge_transport::{
-    grpc::Code,
-    message::{RequestParts, Response},
+    body::Body,
+    grpc::{Code, GrpcProtocol},
+    message::{Request, RequestParts},
     server::{ConnectionInfo, GatewayPort},
 };
 use tidegate_model::validate::without_port;
@@ -16,14 +20,15 @@ use super::{
     gateway::Gateway,
     protocol::AnyProtocol,
     routed::{Denied, Routed},
-    worker_snapshot::{Route, WorkerSnapshot},
+    worker_snapshot::{Route, WorkerApi, WorkerSnapshot},
 };
 use crate::{
     compile::{
         gateways::{CompiledRule, MatchInput, RuleApi, Unmatched},
         rule::Choice,
     },
-    error_response,
+    endpoint::upstream::IDLE_TIMEOUT,
+    error_response::{self, Unrouted},
 };
 
 /// The limit of DNS. Each suffix of a host is looked up, so the cost grows with the square of its length.
@@ -31,7 +36,9 @@ const HOST_BYTES_MAX: usize = 253;
 
 /// What serves a request.
 pub(super) struct Matched<'s> {
-    pub(super) route: Route<'s>,
+    route: Route<'s>,
+    /// Set for a rule without an API.
+    namespace: Option<Rc<WorkerApi>>,
     rule: &'s CompiledRule,
     /// `None` if the rule's API is not served or does not consent. The route is then that of the keyless API.
     choice: Option<&'s Choice>,
@@ -78,13 +85,20 @@ impl<'s> Matched<'s> {
             }
             None => (keyless().ok_or(Unmatched::NotFound)?, None),
         };
+        let shares = rule.action.shares_id();
+        let shares = shares.filter(|_| rule.api == RuleApi::Keyless);
         Ok(Self {
+            namespace: shares.map(|id| view.of_namespace(&route, id, &worker.services)),
             route,
             rule,
             choice,
             prefix_len,
             port: port.port,
         })
+    }
+
+    pub(super) fn route(&self) -> Route<'_> {
+        self.route.with_state(self.namespace.as_deref())
     }
 
     pub(super) fn protocol(&self) -> Box<AnyProtocol<'_>> {
@@ -95,8 +109,18 @@ impl<'s> Matched<'s> {
     }
 }
 
+/// Lets a gRPC call pause as long as its response may. A server need not send its head before its first message.
+pub(super) fn allow_pauses(request: &mut Request) {
+    let content_type = request.parts.headers.find(&CONTENT_TYPE);
+    if let Body::Http2(body) = &mut request.body
+        && content_type.and_then(GrpcProtocol::from_content_type) == Some(GrpcProtocol::Native)
+    {
+        body.set_idle_timeout(IDLE_TIMEOUT);
+    }
+}
+
 /// Returns the response to a request that no rule serves.
-pub(super) fn unmatched(reason: &Unmatched, request: &RequestParts) -> Box<Response> {
+pub(super) fn unmatched(reason: &Unmatched, request: &RequestParts) -> Unrouted {
     let (status, code, text) = match reason {
         Unmatched::NotFound | Unmatched::Ambiguous(_) | Unmatched::Reserved(_) => (
             StatusCode::NOT_FOUND,
@@ -109,12 +133,7 @@ pub(super) fn unmatched(reason: &Unmatched, request: &RequestParts) -> Box<Respo
             "The connection was opened for another host.",
         ),
     };
-    Box::new(error_response::unrouted(
-        &request.headers,
-        status,
-        code,
-        text,
-    ))
+    error_response::unrouted(&request.headers, status, code, text)
 }
 
 /// Returns what operators see of `reason`, if the status does not explain it.

@@ -6,7 +6,7 @@ use futures::{FutureExt as _, future::LocalBoxFuture};
 use http::Method;
 use tidegate_edge_core::analytics::Dimensions;
 use tidegate_edge_transport::{
-    message::{Request, RequestParts, Response},
+    message::{Request, RequestParts},
     server::{ConnectionInfo, GatewayPort, Handler, Rejection, Reply},
 };
 use tidegate_policy::{
@@ -32,7 +32,10 @@ use super::{
     transaction_ids, webhooks,
     worker_snapshot::{Route, WorkerSnapshot},
 };
-use crate::{compile::ApiProtocol, error_response};
+use crate::{
+    compile::ApiProtocol,
+    error_response::{self, Unrouted},
+};
 
 /// Returns the protocol of a request. `Proxy` has no state, so its box allocates nothing.
 #[inline]
@@ -99,7 +102,7 @@ impl Gateway {
             && let Some(response) =
                 https_redirect::respond(port, forwarding, &request.parts, connection)
         {
-            return self.unrouted(response, None, &request.parts, connection);
+            return self.unrouted(response.into(), None, &request.parts, connection);
         }
         let snapshot = self.current();
         let route = snapshot.route(&request.parts, connection.server_id);
@@ -113,7 +116,7 @@ impl Gateway {
         let Some(route) = route
             .or_else(|| mcp::route_metadata(&snapshot, &mut request.parts, connection.server_id))
         else {
-            let response = Box::new(error_response::no_context_path(&request.parts.headers));
+            let response = error_response::no_context_path(&request.parts.headers);
             return self.unrouted(response, None, &request.parts, connection);
         };
         forwarding.remove_console_cookies(&mut request.parts.headers, route.info);
@@ -169,7 +172,8 @@ impl Gateway {
                     return self.unrouted(response, failure.as_ref(), &request.parts, connection);
                 }
             };
-            let (route, protocol) = (&matched.route, matched.protocol());
+            let (route, protocol) = (&matched.route(), matched.protocol());
+            gateway_request::allow_pauses(&mut request);
             let forwarding = &self.context.settings.forwarding;
             forwarding.remove_console_cookies(&mut request.parts.headers, route.info);
             let shares = &route.services(&self.services).shares;
@@ -232,7 +236,10 @@ impl Gateway {
     /// Records the response to a request that reaches no API.
     fn unrouted(
         &self,
-        mut response: Box<Response>,
+        Unrouted {
+            status,
+            mut response,
+        }: Unrouted,
         failure: Option<&Failure>,
         request: &RequestParts,
         connection: &ConnectionInfo,
@@ -241,7 +248,7 @@ impl Gateway {
         let headers = &mut response.headers;
         let ids = transaction_ids::TransactionIds::of(&request.headers, &self.ids);
         ids.write(headers);
-        let (status, latency) = (response.status, arrival.instant.elapsed());
+        let latency = arrival.instant.elapsed();
         self.metrics.record_response(&self.no_api, status, latency);
         let mut reply = Reply::Response(response);
         let is_head = request.method == Method::HEAD;

@@ -1,7 +1,7 @@
 //! A worker's view of the active configuration.
 
 use std::{
-    cell::{Cell, OnceCell},
+    cell::{Cell, OnceCell, RefCell},
     collections::HashMap,
     rc::Rc,
     sync::Arc,
@@ -11,6 +11,7 @@ use std::{
 use http::header::HOST;
 use tidegate_edge_core::outbound::lower_priority;
 use tidegate_edge_transport::message::RequestParts;
+use tidegate_model::ApiId;
 use tidegate_policy::{ApiInfo, Services, alternative_interpretations};
 
 use crate::{
@@ -30,12 +31,14 @@ type WorkerChunk = Rc<[OnceCell<Box<WorkerApi>>]>;
 pub(super) struct WorkerSnapshot {
     snapshot: Option<Arc<CompiledSnapshot>>,
     chunks: Box<[OnceCell<WorkerChunk>]>,
+    /// The state of a Gateway's keyless API for each namespace, by the ID of its shares.
+    namespaces: RefCell<HashMap<ApiId, Rc<WorkerApi>>>,
     /// Whether the counters of the APIs that are no longer served have been removed.
     has_pruned_counters: Cell<bool>,
 }
 
 #[derive(Debug)]
-struct WorkerApi {
+pub(super) struct WorkerApi {
     info: Arc<ApiInfo>,
     context_paths: Box<[Arc<str>]>,
     counters: OnceCell<Arc<ApiCounters>>,
@@ -60,6 +63,14 @@ impl<'s> Route<'s> {
         self.local
             .services
             .get_or_init(|| worker.for_api(&self.info.id))
+    }
+
+    /// Returns a copy that has the services of `state`, if there is one.
+    pub(super) fn with_state(&self, state: Option<&'s WorkerApi>) -> Self {
+        Self {
+            local: state.unwrap_or(self.local),
+            ..*self
+        }
     }
 
     /// The context path, shared by all exchanges of the worker.
@@ -102,6 +113,7 @@ impl WorkerSnapshot {
         Self {
             snapshot: Some(snapshot),
             chunks,
+            namespaces: RefCell::default(),
             has_pruned_counters: Cell::new(earlier.is_some() && self.has_pruned_counters.get()),
         }
     }
@@ -134,6 +146,25 @@ impl WorkerSnapshot {
     /// Returns the route to an API for a webhook or the rule of a Route, which have no context path.
     pub(super) fn route_to(&self, api: &str) -> Option<Route<'_>> {
         self.route_at(self.snapshot.as_ref()?.position(api)?, "/")
+    }
+
+    /// Returns a state for the API of `route` whose services count against the shares of one namespace.
+    pub(super) fn of_namespace(
+        &self,
+        route: &Route<'_>,
+        shares: &ApiId,
+        worker: &Services,
+    ) -> Rc<WorkerApi> {
+        let mut namespaces = self.namespaces.borrow_mut();
+        if let Some(state) = namespaces.get(shares) {
+            return Rc::clone(state);
+        }
+        let state = Rc::new(WorkerApi {
+            services: worker.for_api(shares.as_str()).into(),
+            ..WorkerApi::new(route.served)
+        });
+        namespaces.insert(shares.clone(), Rc::clone(&state));
+        state
     }
 
     #[inline]
@@ -215,7 +246,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use tidegate_edge_core::metrics::APIS_COUNTED_MAX;
-    use tidegate_model::{ApiId, ApiObject};
+    use tidegate_model::ApiObject;
 
     use super::*;
     use crate::compile::{

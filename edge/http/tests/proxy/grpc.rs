@@ -58,6 +58,7 @@ fn a_service_that_no_api_has_is_not_found() {
         let status = client.check(check_request("known")).await.unwrap_err();
         assert_eq!(status.code(), Code::NotFound, "{status:?}");
     });
+    edge.wait_for(r#"tidegate_edge_http_requests_total{api="_none",status="4xx"} 1"#);
 }
 
 #[test]

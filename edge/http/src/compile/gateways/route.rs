@@ -205,7 +205,9 @@ impl Compiler<'_> {
         let Some(gateway) = gateway.filter(|it| it.spec.tag == object.route.tag) else {
             return candidates;
         };
-        let keyless = keyless_api_id(gateway_id);
+        // The namespaces of a Gateway are different teams. The control plane gives this ID to no API.
+        let keyless = format!("{}/{}", keyless_api_id(gateway_id), self.info.namespace);
+        let keyless = ApiId::unchecked(keyless);
         let sequence = Arc::new(Sequence::compile(&object.sequence, gateway_id));
         for (index, rule, scope) in scoped_rules(object, gateway_id) {
             let named = rule.api.as_ref().map(|name| match scope {

@@ -16,8 +16,7 @@ use crate::{compile::backend::Backend, endpoint::upstream::digest};
 #[derive(Debug)]
 pub(crate) struct RuleAction {
     label: Arc<str>,
-    /// The owner of its endpoint groups.
-    api: Option<ApiId>,
+    shares_id: Option<ApiId>,
     /// Never empty.
     choices: Box<[Choice]>,
     pub(crate) retry: Option<Box<Retry>>,
@@ -61,7 +60,7 @@ impl RuleAction {
         }
         Ok(Self {
             label,
-            api: Some(ctx.api.clone()),
+            shares_id: Some(ctx.api.clone()),
             choices: choices.into(),
             retry: rule.retry.clone().map(Box::new),
         })
@@ -78,7 +77,7 @@ impl RuleAction {
         };
         Self {
             label,
-            api: None,
+            shares_id: None,
             choices: Box::new([choice]),
             retry: None,
         }
@@ -87,6 +86,11 @@ impl RuleAction {
     /// Returns `ROUTE/RULE`.
     pub(crate) fn label(&self) -> &Arc<str> {
         &self.label
+    }
+
+    /// Returns [`RuleContext::api`], unless the rule is invalid.
+    pub(crate) fn shares_id(&self) -> Option<&ApiId> {
+        self.shares_id.as_ref()
     }
 
     /// Picks a choice by weight.
@@ -108,7 +112,7 @@ impl RuleAction {
         });
         let mut found: Vec<_> = backends
             .flat_map(|backend| backend.endpoints.groups())
-            .filter_map(|group| DiscoveredGroup::of(self.api.as_ref()?.as_str(), group))
+            .filter_map(|group| DiscoveredGroup::of(self.shares_id()?.as_str(), group))
             .collect();
         found.sort_by_key(DiscoveredGroup::identity);
         found.dedup_by_key(|group| group.identity());

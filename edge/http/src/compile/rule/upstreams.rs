@@ -37,7 +37,7 @@ const SWEEP_GROWTH: usize = 16;
 pub(crate) struct RuleContext<'a> {
     /// `ROUTE/RULE`.
     pub(crate) label: Arc<str>,
-    /// The API that its requests run under.
+    /// The owner of its shares and endpoint groups: the API that it names, or else its namespace on the Gateway.
     pub(crate) api: &'a ApiId,
     /// The client certificate of its Gateway.
     pub(crate) backend_identity: Option<&'a ClientIdentity>,

@@ -54,10 +54,18 @@ impl RoutedEdge {
         settings: GatewaySettings,
         log: Option<AccessLog>,
     ) -> Self {
-        let (binds, limits) = (ListenAddresses::default(), Limits::default());
-        let edge = Edge::with_handler(binds, &limits, apis, settings, log, |it| {
-            OnPort(Rc::new(it))
-        });
+        Self::bound(&Limits::default(), apis, rules, settings, log)
+    }
+
+    pub fn bound(
+        limits: &Limits,
+        apis: &ConfigSnapshot,
+        rules: Value,
+        settings: GatewaySettings,
+        log: Option<AccessLog>,
+    ) -> Self {
+        let binds = ListenAddresses::default();
+        let edge = Edge::with_handler(binds, limits, apis, settings, log, |it| OnPort(Rc::new(it)));
         let edge = Self {
             address: edge.address,
             edge,

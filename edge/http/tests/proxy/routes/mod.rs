@@ -11,4 +11,5 @@ mod listeners;
 mod literal;
 mod matching;
 mod protection;
+mod streams;
 mod timeouts;

@@ -179,13 +179,15 @@ fn nothing_of_it_is_stored_before_its_feature_level() {
 
 #[test]
 fn an_api_and_a_gateway_share_no_id() {
-    let both = [api("gateway:eu.main", "/a"), gateway("eu", "main", 80)];
-    assert_rejected(with_gateway().draft(ADMIN, &both[..1]), "another ID");
-    let mut cluster = Cluster::new();
-    assert_rejected(cluster.draft(ADMIN, &both), "another ID");
-    cluster.draft(ADMIN, &both[..1]).unwrap();
-    assert_rejected(cluster.draft(ADMIN, &both[1..]), "another name");
-    cluster.draft(ADMIN, &[gateway("eu", "other", 80)]).unwrap();
+    for id in ["gateway:eu.main", "gateway:eu.main/shop"] {
+        let both = [api(id, "/a"), gateway("eu", "main", 80)];
+        assert_rejected(with_gateway().draft(ADMIN, &both[..1]), "another ID");
+        let mut cluster = Cluster::new();
+        assert_rejected(cluster.draft(ADMIN, &both), "another ID");
+        cluster.draft(ADMIN, &both[..1]).unwrap();
+        assert_rejected(cluster.draft(ADMIN, &both[1..]), "another name");
+        cluster.draft(ADMIN, &[gateway("eu", "ma", 80)]).unwrap();
+    }
 }
 
 #[test]
