@@ -32,32 +32,37 @@ impl PortSelector {
         slices: &[&[EndpointPort]],
     ) -> Result<Vec<Option<u16>>, DiscoveryError> {
         let found = slices.iter().map(|ports| self.in_slice(ports));
-        let found: Vec<_> = found.collect::<Result<_, _>>()?;
-        if found.iter().any(Option::is_some) {
-            self.last = Vec::from_iter(BTreeSet::from_iter(found.iter().flatten().copied()));
-            return Ok(found);
+        let found: Result<Vec<_>, _> = found.collect();
+        let numbers = BTreeSet::from_iter(found.iter().flatten().flatten().copied());
+        if !numbers.is_empty() {
+            if self.renames != PortRenames::Reported {
+                self.last = Vec::from_iter(numbers);
+            }
+            return found;
         }
-        let others = port_list(slices.iter().flat_map(|it| tcp_ports(it)));
-        match others.is_empty() {
-            true => Ok(found),
-            false => Err(DiscoveryError::UnknownPort(others)),
+        let kept = Vec::from_iter(slices.iter().map(|it| with_number(it, &self.last)));
+        if kept.iter().any(Option::is_some) {
+            return Ok(kept);
+        }
+        let (none, others) = (found?, slices.iter().flat_map(|it| tcp_ports(it)));
+        match port_list(others) {
+            others if others.is_empty() => Ok(none),
+            others => Err(DiscoveryError::UnknownPort(others)),
         }
     }
 
     fn in_slice(&self, ports: &[EndpointPort]) -> Result<Option<u16>, DiscoveryError> {
-        let named = select_port(ports, self.name.as_deref());
-        let PortRenames::Followed { target_port } = self.renames else {
-            return named;
-        };
-        let numbers = || tcp_ports(ports).map(|(_, number)| number);
-        match (numbers().find(|it| Some(*it) == target_port), named) {
-            (Some(number), _) | (None, Ok(Some(number))) => Ok(Some(number)),
-            (None, named) => match numbers().find(|it| self.last.contains(it)) {
-                Some(number) => Ok(Some(number)),
-                None => named,
-            },
+        if let PortRenames::Followed { target_port } = self.renames
+            && let Some(number) = with_number(ports, target_port.as_slice())
+        {
+            return Ok(Some(number));
         }
+        select_port(ports, self.name.as_deref())
     }
+}
+
+fn with_number(ports: &[EndpointPort], numbers: &[u16]) -> Option<u16> {
+    tcp_ports(ports).find_map(|(_, number)| numbers.contains(&number).then_some(number))
 }
 
 /// Returns the TCP port whose name or number is `selector`, or the only port if there is no

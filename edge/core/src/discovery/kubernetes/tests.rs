@@ -130,6 +130,17 @@ fn only_a_route_follows_a_renamed_port() {
 }
 
 #[test]
+fn a_pod_without_the_named_port_gets_no_requests_on_the_same_number() {
+    let mut selector = PortSelector::new(Some("web"), PortRenames::Followed { target_port: None });
+    let mut slices = Slices::default();
+    for (name, address) in [("web", "10.0.0.1"), ("admin", "10.0.0.2")] {
+        let ports = json!([{"name": name, "port": 8080}]);
+        slices.put(&slice(name, &json!([{"addresses": [address]}]), &ports));
+        assert_eq!(slices.instances("web", &mut selector).unwrap().len(), 1);
+    }
+}
+
+#[test]
 fn only_a_file_with_one_token_is_sent() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let header = |content: &str| {

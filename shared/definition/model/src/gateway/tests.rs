@@ -48,7 +48,7 @@ rules:
     retry: {attempts: 2, statuses: [503], backoffMs: 5}
     backends:
       - upstream:
-          target: {service: {namespace: shop, name: orders, portName: web}}
+          target: {service: {namespace: shop, name: orders, portName: web, targetPort: 8080}}
           http2: true
           tls: {serverName: a.test, caCertificates: roots, dnsNames: ['*.a.test'], uris: ['spiffe://a.test/b']}
       - {upstream: {target: {invalid: missing}}, weight: 0, filters: {redirect: {}}}
