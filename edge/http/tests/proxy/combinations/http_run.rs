@@ -78,7 +78,11 @@ impl Deployment<'_> {
             let fields = ["status", "outcome", "error-key", "user", "custom-metrics"];
             format!("log: {}", json!(fields.map(|field| &record[field])))
         };
-        let mut records = Vec::from_iter(file.records(edge).iter().map(logged));
+        // Another test may still call a port that this edge has been given since.
+        let path = request.target.split('?').next().unwrap();
+        let is_own = |record: &&Value| record["uri"].as_str().unwrap().starts_with(path);
+        let mut records = Vec::from_iter(file.records(edge).iter().filter(is_own).map(logged));
+        assert_eq!(records.is_empty(), lines.is_empty(), "{path}");
         // Two workers write them.
         records.sort();
         Outcome {
