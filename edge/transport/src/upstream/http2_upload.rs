@@ -28,7 +28,7 @@ pub(super) struct UploadState {
 /// A streaming request body that pauses the read timeout while it waits for the client.
 pub(super) struct Upload {
     body: Body,
-    /// Dangling once the response has ended.
+    /// Dangling once the response's body is dropped.
     progress: Weak<UploadState>,
 }
 
