@@ -297,7 +297,8 @@ edge:
   # The tables `[[secret-providers]]` of docs/guides/secrets.md, such as `{type: kubernetes}`. They are stored in a ConfigMap:
   # give credentials as files or as `secret://` references.
   secretProviders: []
-  # What the service account of edges may read. By default nothing.
+  # What the service account of edges may read. By default nothing, and with `gatewayApi.enabled` all Services and
+  # EndpointSlices.
   rbac:
     # For the provider `kubernetes`: the names of Secrets by namespace, such as `{shop: [db]}`. ["*"] is all of them.
     secrets: {}

@@ -25,13 +25,6 @@ impl Service {
         if !self.metadata.labels.contains_key(CLASS_LABEL) {
             self.metadata = ServiceMetadata::default();
             self.status = ServiceStatus::default();
-            // Kubernetes ignores the target ports of a Service without a selector.
-            if self.spec.selector.is_empty() {
-                self.spec
-                    .ports
-                    .iter_mut()
-                    .for_each(|it| it.target_port = None);
-            }
             self.spec.selector.clear();
             self.spec.cluster_ips = Vec::new();
         }

@@ -16,8 +16,7 @@ use super::*;
 const MANAGER: &str = "gateway-api/eu";
 
 fn spec(created_ms: u64, api: Option<&str>) -> Route {
-    let backend =
-        json!({"upstream": {"target": {"service": {"namespace": "shop", "name": "web"}}}});
+    let backend = json!({"upstream": {"target": {"service": {"namespace": "shop", "name": "web", "port": 80}}}});
     serde_json::from_value(json!({
         "tag": "eu",
         "namespace": "shop",

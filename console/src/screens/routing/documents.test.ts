@@ -9,12 +9,12 @@ test("absent fields are shown with their defaults", () => {
 
 test("a rule names its conditions and its backends", () => {
   const match = { method: "GET", path: { exact: "/a" }, headers: [{ name: "v", value: "2.*", regex: true }] };
-  const web = { upstream: { target: { service: { namespace: "shop", name: "web" } } }, weight: 0 };
+  const web = { upstream: { target: { service: { namespace: "shop", name: "web", port: 80 } } }, weight: 0 };
   const gone = { upstream: { target: { invalid: "no such Service" } } };
   expect(rulesOf({ rules: [{ matches: [match], backends: [web, gone] }] })).toMatchObject([
     {
       matches: ["GET, exact /a, header v~2.*"],
-      backends: ["shop/web (weight 0)", "Invalid: no such Service (weight 1)"],
+      backends: ["shop/web:80 (weight 0)", "Invalid: no such Service (weight 1)"],
     },
   ]);
 });

@@ -68,7 +68,7 @@ function backendsOf(rule: Json): string[] {
 
 function describeTarget(target: Json | undefined): string {
   const [service, address] = [getIn(target, ["service"]), getIn(target, ["address"])];
-  if (service) return `${textAt(service, "namespace")}/${textAt(service, "name")}`;
+  if (service) return `${textAt(service, "namespace")}/${textAt(service, "name")}:${textAt(service, "port")}`;
   return address ? `${textAt(address, "host")}:${textAt(address, "port")}` : `Invalid: ${textAt(target, "invalid")}`;
 }
 

@@ -4,7 +4,9 @@ use std::{cell::Cell, fmt::Debug, rc::Rc, sync::Arc};
 
 use tidegate_edge_transport::upstream::UpstreamPools;
 
-use super::{CompiledGroup, DiscoveryHandle, DiscoveryReport, EndpointFactory, SliceWatches, run};
+use super::{
+    CompiledGroup, DiscoveryHandle, DiscoveryReport, EndpointFactory, KubernetesWatches, run,
+};
 
 /// A group whose endpoints are discovered.
 #[derive(Clone)]
@@ -40,7 +42,9 @@ impl DiscoveredGroup {
         );
         let (api, name) = (self.api.clone(), self.group.clone());
         let found = Arc::clone(&self.discovery);
-        let provider = found.source().provider(&pools, &SliceWatches::default());
+        let provider = found
+            .source()
+            .provider(&pools, &KubernetesWatches::default());
         tokio::task::spawn_local(run(found, api, name, provider, changed));
     }
 

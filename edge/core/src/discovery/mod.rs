@@ -37,4 +37,6 @@ pub use self::{
     state::{ActiveEndpoints, Change, Discovery, DiscoveryStatus, GroupSpec},
     status::{DiscoveryReport, InstanceReport},
 };
-pub(crate) use self::{kubernetes::SliceWatches, run::run, source::Source, state::DiscoveryHandle};
+pub(crate) use self::{
+    kubernetes::KubernetesWatches, run::run, source::Source, state::DiscoveryHandle,
+};

@@ -52,8 +52,10 @@ pub(crate) async fn run(
             }
             Err(error) => {
                 // The source has responded, and other pods may get the last known addresses.
-                if matches!(error, DiscoveryError::UnknownPort(_))
-                    && discovery.publish(Vec::new()).is_changed
+                if matches!(
+                    error,
+                    DiscoveryError::UnknownPort(_) | DiscoveryError::UnknownTargetPort(_)
+                ) && discovery.publish(Vec::new()).is_changed
                 {
                     changed.set(true);
                 }

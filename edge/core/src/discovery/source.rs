@@ -17,7 +17,7 @@ use super::{
     consul::{Consul, ConsulSource},
     dns::{Dns, DnsSource},
     kubernetes,
-    kubernetes::{KubernetesSource, PortSelector, SliceWatches, WatchScope},
+    kubernetes::{KubernetesSource, KubernetesWatches, WatchScope},
     provider::Provider,
 };
 use crate::{
@@ -62,7 +62,7 @@ impl Source {
     pub(crate) fn provider(
         &self,
         pools: &UpstreamPools,
-        watches: &SliceWatches,
+        watches: &KubernetesWatches,
     ) -> Box<dyn Provider> {
         match self {
             Source::Consul(source) => Box::new(Consul::new(source.clone(), pools.clone())),
@@ -174,7 +174,7 @@ pub(super) fn compile(
                     token_file: kubernetes.token_file.as_deref().map(Into::into),
                 },
                 service: kubernetes.service.as_str().into(),
-                port: PortSelector::new(kubernetes.port.as_deref(), kubernetes.renames),
+                port: kubernetes.port.clone(),
             }))
         }
         DiscoverySource::Dns(dns) => Ok(Source::Dns(dns_source(dns, &field)?)),

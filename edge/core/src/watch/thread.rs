@@ -27,7 +27,7 @@ use crate::{
     causes::error_chain,
     clock::now_ms,
     discovery,
-    discovery::{DiscoveredGroup, DiscoveryHandle, SliceWatches},
+    discovery::{DiscoveredGroup, DiscoveryHandle, KubernetesWatches},
     health::EndpointHealth,
 };
 
@@ -157,7 +157,7 @@ impl WatchState {
 struct Shared {
     /// Separate from the pools of requests, which may be busy.
     pools: UpstreamPools,
-    slice_watches: SliceWatches,
+    kubernetes_watches: KubernetesWatches,
     /// Set when discovered endpoints change, so that their checks are started or stopped.
     changed: Rc<Cell<bool>>,
     recorder: Option<Recorder>,
@@ -170,7 +170,7 @@ async fn reconcile_loop(
 ) {
     let shared = Shared {
         pools: UpstreamPools::isolated(budgets),
-        slice_watches: SliceWatches::default(),
+        kubernetes_watches: KubernetesWatches::default(),
         changed: Rc::default(),
         recorder,
     };
@@ -287,7 +287,7 @@ fn spawn_discovery(found: DiscoveredGroup, shared: &Shared, stop: CancellationTo
     // Subscribes before the group's previous version stops, so that their watch stays open.
     let provider = discovery
         .source()
-        .provider(&shared.pools, &shared.slice_watches);
+        .provider(&shared.pools, &shared.kubernetes_watches);
     let changed = Rc::clone(&shared.changed);
     tokio::task::spawn_local(async move {
         let stopped = async {

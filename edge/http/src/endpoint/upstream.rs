@@ -19,7 +19,7 @@ use tidegate_edge_transport::upstream::{
 };
 use tidegate_model::{
     ApiId,
-    api::{DiscoveryConfiguration, DiscoverySource, KUBERNETES_DISCOVERY, PortRenames, Service},
+    api::{DiscoveryConfiguration, DiscoverySource, KUBERNETES_DISCOVERY, KubernetesPort, Service},
     gateway::{BackendTls, ServiceTarget, Target, Upstream},
 };
 use tidegate_net::AddressRule;
@@ -86,13 +86,8 @@ impl UpstreamSpec {
             Target::Service(ServiceTarget {
                 namespace,
                 name,
-                port_name,
-                target_port,
-            }) => {
-                let ports = port_name.iter().cloned();
-                let ports = ports.chain(target_port.map(|it| it.to_string()));
-                ports.fold(format!("{namespace}/{name}"), |all, it| all + ":" + &it)
-            }
+                port,
+            }) => format!("{namespace}/{name}:{port}"),
             Target::Address(address) => format!("{}:{}", address.host, address.port),
             Target::Invalid(_) => String::new(),
         };
@@ -197,13 +192,11 @@ fn in_own_cluster(
         kind: KUBERNETES_DISCOVERY.to_owned(),
         enabled: true,
         override_configuration: false,
-        configuration: json!({"namespace": target.namespace, "service": target.name, "port": target.port_name}),
+        configuration: json!({"namespace": target.namespace, "service": target.name}),
     };
     let mut configuration = first_violation(service.discovery(), path)?;
     if let DiscoverySource::Kubernetes(source) = &mut configuration.source {
-        source.renames = PortRenames::Followed {
-            target_port: target.target_port,
-        };
+        source.port = KubernetesPort::OfService(target.port);
     }
     Ok(configuration)
 }

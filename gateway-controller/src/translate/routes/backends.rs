@@ -70,8 +70,7 @@ impl<'a> Resolver<'a> {
             target: Target::Service(ServiceTarget {
                 namespace: key.namespace,
                 name: key.name,
-                port_name: port.name.clone(),
-                target_port: port.target(),
+                port: port.port,
             }),
             http2: self.route.kind == ObjectKind::GrpcRoute || protocol == "kubernetes.io/h2c",
             tls,

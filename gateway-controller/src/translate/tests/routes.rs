@@ -79,12 +79,12 @@ fn rules_keep_their_meaning_and_their_text() {
             "filters: [{requestMirror: {backendRef: {name: absent, port: 80}}},
             {requestMirror: {backendRef: {name: app, port: 81}, percent: 5}}]",
             "filters: {mirrors: [{fraction: {numerator: 5, denominator: 100},
-            upstream: {target: {service: {namespace: shop, name: app, portName: admin}}}}]}",
+            upstream: {target: {service: {namespace: shop, name: app, port: 81}}}}]}",
         ),
         (
             "backendRefs: [{name: app, port: 80, weight: 0}]",
             "backends: [{weight: 0,
-            upstream: {target: {service: {namespace: shop, name: app, portName: web}}}}]",
+            upstream: {target: {service: {namespace: shop, name: app, port: 80}}}}]",
         ),
     ] {
         f.rule(written);
@@ -236,27 +236,4 @@ fn only_the_parents_beyond_the_limit_of_listeners_are_rejected() {
     f.check(ROUTE, "/parents/0", "Accepted=True");
     f.check(ROUTE, "/parents/1", "Accepted=False/TooManyListeners");
     assert_eq!(f.route().parents.len(), 1);
-}
-
-#[test]
-fn a_backend_has_the_target_port_that_kubernetes_gives_its_pods() {
-    for (selector, port, expected) in [
-        ("{app: a}", "8080", Some(8080)),
-        ("{app: a}", "http", None),
-        ("{}", "8080", None),
-    ] {
-        let (mut f, id) = (Fixture::new(), "HTTPRoute shop/a");
-        let service = format!("selector: {selector}, ports: [{{port: 80, targetPort: {port}}}]");
-        f.spec("Service shop/app", &service);
-        f.spec(
-            id,
-            "parentRefs: [{name: main}], rules: [{backendRefs: [{name: app, port: 80}]}]",
-        );
-        f.reconcile();
-        let backend = serde_json::json!(f.routes[&key(id)].rules[0].backends[0]);
-        assert_eq!(
-            backend["upstream"]["target"]["service"]["targetPort"].as_u64(),
-            expected
-        );
-    }
 }

@@ -56,4 +56,9 @@ metadata:
   {{- $rule := dict "apiGroups" (list "discovery.k8s.io") "resources" (list "endpointslices") "verbs" (list "list" "watch") }}
   {{- include "tidegate.edge.role" (dict "root" $ "purpose" "discovery" "namespace" $namespace "rule" $rule) }}
 {{- end }}
+
+{{- if (.Values.gatewayApi).enabled }}
+  {{- $rule := dict "apiGroups" (list "") "resources" (list "services") "verbs" (list "list" "watch") }}
+  {{- include "tidegate.edge.role" (dict "root" $ "purpose" "routes" "namespace" "*" "rule" $rule) }}
+{{- end }}
 {{- end }}

@@ -1,108 +1,116 @@
-//! Reads the endpoints of one service from a shared watch.
+//! Reads the endpoints of one service from shared watches.
 
-use std::{
-    cell::RefCell,
-    rc::{Rc, Weak},
-};
+use std::{future::pending, rc::Rc};
 
 use futures::future::LocalBoxFuture;
 use tidegate_edge_transport::upstream::UpstreamPools;
-use tokio::{sync::watch, task::AbortHandle};
+use tidegate_model::api::KubernetesPort;
 
 use super::{
+    grace::WithGracePeriod,
     port::PortSelector,
-    reflector::{Cache, Reflector},
+    services::{ServicePort, Services},
+    slices::Slices,
     transport::WatchScope,
+    watches::{Subscription, Watches},
 };
 use crate::discovery::{
     Instance,
     provider::{DiscoveryError, Provider},
 };
 
-/// The EndpointSlices of a service.
+/// One port of a service.
 #[derive(Debug, Clone)]
 pub(crate) struct KubernetesSource {
     pub(in crate::discovery) scope: WatchScope,
     pub(in crate::discovery) service: Box<str>,
-    pub(in crate::discovery) port: PortSelector,
+    pub(in crate::discovery) port: KubernetesPort,
 }
 
-/// The running watches. Each stops with its last subscriber.
+/// The running watches.
 #[derive(Default)]
-pub(crate) struct SliceWatches(RefCell<Vec<Weak<SharedWatch>>>);
-
-struct SharedWatch {
-    scope: WatchScope,
-    cache: watch::Receiver<Cache>,
-    task: AbortHandle,
+pub(crate) struct KubernetesWatches {
+    slices: Watches<Slices>,
+    services: Watches<Services>,
 }
 
-impl Drop for SharedWatch {
-    fn drop(&mut self) {
-        self.task.abort();
-    }
-}
-
-impl SliceWatches {
-    /// Returns a provider for `source`. Its watch starts on the current local runtime, unless it is running.
+impl KubernetesWatches {
+    /// Returns a provider for `source`. Its watches start on the current local runtime, unless they are running.
     pub(in crate::discovery) fn subscribe(
         &self,
         source: &KubernetesSource,
         pools: &UpstreamPools,
     ) -> Box<dyn Provider> {
-        let mut watches = self.0.borrow_mut();
-        let running = watches
-            .iter()
-            .filter_map(Weak::upgrade)
-            .find(|it| it.scope == source.scope);
-        let shared = running.unwrap_or_else(|| {
-            let (sender, cache) = watch::channel(Cache::default());
-            let scope = source.scope.clone();
-            let reflector = Reflector::new(scope.clone(), pools.clone(), sender);
-            let task = tokio::task::spawn_local(reflector.run()).abort_handle();
-            let shared = Rc::new(SharedWatch { scope, cache, task });
-            watches.retain(|it| it.strong_count() > 0);
-            watches.push(Rc::downgrade(&shared));
-            shared
-        });
-        Box::new(Subscriber {
+        let needs_services = matches!(source.port, KubernetesPort::OfService(_));
+        Box::new(WithGracePeriod::new(Subscriber {
+            slices: self.slices.subscribe(&source.scope, pools),
+            services: needs_services.then(|| self.services.subscribe(&source.scope, pools)),
             source: source.clone(),
-            cache: shared.cache.clone(),
-            _watch: shared,
             generation: 0,
             version: None,
-        })
+        }))
     }
 }
 
 struct Subscriber {
     source: KubernetesSource,
-    cache: watch::Receiver<Cache>,
-    _watch: Rc<SharedWatch>,
-    /// The generation of the cache that was last reported.
+    slices: Subscription<Slices>,
+    services: Option<Subscription<Services>>,
+    /// The sum of the generations of the caches that was last reported.
     generation: u64,
-    /// The version of the service that was last reported.
-    version: Option<u64>,
+    /// The version of the slices, and the port of the Service, that were last reported.
+    version: Option<(u64, Option<Rc<ServicePort>>)>,
 }
 
 impl Subscriber {
     /// Returns what has not been reported yet.
     fn take_change(&mut self) -> Option<Result<Vec<Instance>, DiscoveryError>> {
-        let KubernetesSource { service, port, .. } = &mut self.source;
-        let cache = self.cache.borrow_and_update();
-        let version = cache.slices.as_ref().map(|slices| slices.version(service));
-        let is_unchanged = std::mem::replace(&mut self.version, version) == version;
-        match &cache.failure {
-            _ if is_unchanged && self.generation == cache.generation => return None,
+        let KubernetesSource { service, port, .. } = &self.source;
+        let slices = self.slices.cache.borrow_and_update();
+        let services = self.services.as_mut();
+        let services = services.map(|it| it.cache.borrow_and_update());
+        let service_port = match (&services, port) {
+            (Some(cache), KubernetesPort::OfService(number)) => {
+                let listed = cache.objects.as_ref();
+                listed.map(|it| it.port(service, *number).cloned())
+            }
+            _ => Some(None),
+        };
+        let version = slices.objects.as_ref().map(|it| it.version(service));
+        let version = version.zip(service_port);
+        let is_unchanged = std::mem::replace(&mut self.version, version) == self.version;
+        let generation = slices.generation + services.as_ref().map_or(0, |it| it.generation);
+        let failure = slices.failure.as_ref();
+        match failure.or_else(|| services.as_ref()?.failure.as_ref()) {
+            _ if is_unchanged && self.generation == generation => return None,
             Some(failure) if is_unchanged => {
-                self.generation = cache.generation;
+                self.generation = generation;
                 return Some(Err(DiscoveryError::Watch(failure.clone())));
             }
             // The last known endpoints come first, and the failure with the next call.
             Some(_) => {}
-            None => self.generation = cache.generation,
+            None => self.generation = generation,
         }
-        Some(cache.slices.as_ref()?.instances(service, port))
+        let selector = match (port, &self.version.as_ref()?.1) {
+            (KubernetesPort::OfSlices(name), _) => PortSelector::OfSlices(name.as_deref()),
+            (KubernetesPort::OfService(_), Some(port)) => PortSelector::OfService(port),
+            (KubernetesPort::OfService(_), None) => return Some(Ok(Vec::new())),
+        };
+        Some(slices.objects.as_ref()?.instances(service, selector))
+    }
+
+    /// Waits for a change of a cache. Returns whether the watches are still running.
+    async fn changed(&mut self) -> bool {
+        let services = async {
+            match &mut self.services {
+                Some(services) => services.cache.changed().await,
+                None => pending().await,
+            }
+        };
+        tokio::select! {
+            result = self.slices.cache.changed() => result.is_ok(),
+            result = services => result.is_ok(),
+        }
     }
 }
 
@@ -113,7 +121,7 @@ impl Provider for Subscriber {
                 if let Some(change) = self.take_change() {
                     return change;
                 }
-                if self.cache.changed().await.is_err() {
+                if !self.changed().await {
                     return Err(DiscoveryError::Watch("the watch has stopped".to_owned()));
                 }
             }

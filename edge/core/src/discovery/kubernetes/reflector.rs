@@ -1,33 +1,31 @@
-//! Keeps a cache of the EndpointSlices of a namespace up to date.
+//! Keeps a cache of the EndpointSlices or the Services of a namespace up to date.
 
-use std::{mem, time::Duration};
+use std::{fmt::Debug, mem, time::Duration};
 
 use futures::{StreamExt as _, stream::BoxStream};
-use k8s_openapi::api::discovery::v1::EndpointSlice;
+use k8s_openapi::NamespaceResourceScope;
 use kube::{
-    Api,
+    Api, Resource,
     runtime::watcher::{self, Event, watcher},
 };
+use serde::de::DeserializeOwned;
 use tidegate_edge_transport::upstream::UpstreamPools;
 use tokio::{
     sync::watch,
     time::{Instant, sleep},
 };
 
-use super::{
-    slices::{SERVICE_LABEL, Slices},
-    transport::{Connection, PAGES_MAX, WatchScope},
-};
+use super::transport::{Connection, PAGES_MAX, WatchScope};
 use crate::{
     causes::error_chain,
     discovery::provider::{BACKOFF, DiscoveryError, QUERY_INTERVAL_MIN},
 };
 
-/// Slices of one page of a list.
-const PAGE_SLICES: u32 = 500;
+/// Objects of one page of a list.
+const PAGE_OBJECTS: u32 = 500;
 
-/// Maximum slices of a namespace.
-const SLICES_MAX: usize = PAGES_MAX * PAGE_SLICES as usize;
+/// Maximum objects of one kind in a namespace.
+const OBJECTS_MAX: usize = PAGES_MAX * PAGE_OBJECTS as usize;
 
 /// Time without a failure that resets the backoff. A list does not, because each watch after it may fail.
 const BACKOFF_RESET: Duration = Duration::from_secs(10);
@@ -38,18 +36,42 @@ const FORBIDDEN: u16 = 403;
 /// Status of versions that are too old.
 const GONE: u16 = 410;
 
+/// Holds what is kept of the objects of one kind.
+pub(super) trait Store: Default + 'static {
+    type Object: Resource<DynamicType = (), Scope = NamespaceResourceScope>
+        + Clone
+        + Debug
+        + DeserializeOwned
+        + Send;
+
+    /// The selector of the objects that matter.
+    const LABELS: Option<&str> = None;
+
+    /// Inserts or replaces an object by name.
+    fn put(&mut self, object: &Self::Object);
+
+    fn remove(&mut self, object: &Self::Object);
+
+    fn count(&self) -> usize;
+
+    /// Returns the empty store for the next list.
+    fn successor(&self) -> Self {
+        Self::default()
+    }
+}
+
 /// What is known of a namespace.
 #[derive(Default)]
-pub(super) struct Cache {
+pub(super) struct Cache<S> {
     /// `None` until the first list is complete.
-    pub(super) slices: Option<Slices>,
-    /// Why the slices may be out of date.
+    pub(super) objects: Option<S>,
+    /// Why the objects may be out of date.
     pub(super) failure: Option<String>,
     /// Counts the lists, failures and recoveries, which concern every service.
     pub(super) generation: u64,
 }
 
-impl Cache {
+impl<S> Cache<S> {
     fn set_failure(&mut self, failure: Option<String>) {
         self.failure = failure;
         self.generation += 1;
@@ -57,29 +79,31 @@ impl Cache {
 }
 
 /// The only writer of a [`Cache`].
-pub(super) struct Reflector {
+pub(super) struct Reflector<S: Store> {
     scope: WatchScope,
     pools: UpstreamPools,
-    cache: watch::Sender<Cache>,
+    cache: watch::Sender<Cache<S>>,
     connection: Connection,
-    events: BoxStream<'static, watcher::Result<Event<EndpointSlice>>>,
+    events: BoxStream<'static, watcher::Result<Event<S::Object>>>,
     /// The pages of an incomplete list, which no group may see.
-    listed: Slices,
+    listed: S,
 }
 
-impl Reflector {
+impl<S: Store> Reflector<S> {
     pub(super) fn new(
         scope: WatchScope,
         pools: UpstreamPools,
-        cache: watch::Sender<Cache>,
+        cache: watch::Sender<Cache<S>>,
     ) -> Self {
         let connection = Connection::new(scope.clone(), pools.clone());
-        let config = watcher::Config::default()
-            .labels(SERVICE_LABEL)
-            .page_size(PAGE_SLICES);
+        let config = watcher::Config {
+            label_selector: S::LABELS.map(str::to_owned),
+            page_size: Some(PAGE_OBJECTS),
+            ..watcher::Config::default()
+        };
         Self {
             events: watcher(Api::default_namespaced(connection.client.clone()), config).boxed(),
-            listed: Slices::default(),
+            listed: S::default(),
             connection,
             scope,
             pools,
@@ -94,7 +118,8 @@ impl Reflector {
             let started = Instant::now();
             let failure = match self.follow().await {
                 error @ DiscoveryError::Status(FORBIDDEN) => format!(
-                    "{error}; allow the account to list and watch endpointslices in the namespace {}",
+                    "{error}; allow the account to list and watch {} in the namespace {}",
+                    S::Object::plural(&()),
                     self.scope.namespace
                 ),
                 error => error_chain(&error),
@@ -109,7 +134,7 @@ impl Reflector {
     }
 
     /// Applies events until a failure. A watch that cannot be opened is tried again from the same version. After any
-    /// other failure the slices are listed again.
+    /// other failure the objects are listed again.
     async fn follow(&mut self) -> DiscoveryError {
         loop {
             let is_failing = self.cache.borrow().failure.is_some();
@@ -144,35 +169,35 @@ impl Reflector {
         *self = Self::new(self.scope.clone(), self.pools.clone(), self.cache.clone());
     }
 
-    fn apply(&mut self, event: Event<EndpointSlice>) -> Result<(), DiscoveryError> {
+    fn apply(&mut self, event: Event<S::Object>) -> Result<(), DiscoveryError> {
         match event {
             Event::Init => {
-                let next = self.cache.borrow().slices.as_ref().map(Slices::successor);
+                let next = self.cache.borrow().objects.as_ref().map(S::successor);
                 self.listed = next.unwrap_or_default();
             }
-            Event::InitApply(slice) => self.listed.put(&slice),
+            Event::InitApply(object) => self.listed.put(&object),
             Event::InitDone => self.cache.send_modify(|cache| {
-                cache.slices = Some(mem::take(&mut self.listed));
+                cache.objects = Some(mem::take(&mut self.listed));
                 cache.set_failure(None);
             }),
-            Event::Apply(slice) => return self.update(|slices| slices.put(&slice)),
-            Event::Delete(slice) => return self.update(|slices| slices.remove(&slice)),
+            Event::Apply(object) => return self.update(|store| store.put(&object)),
+            Event::Delete(object) => return self.update(|store| store.remove(&object)),
         }
         Ok(())
     }
 
-    fn update(&self, change: impl FnOnce(&mut Slices)) -> Result<(), DiscoveryError> {
+    fn update(&self, change: impl FnOnce(&mut S)) -> Result<(), DiscoveryError> {
         let mut count = 0;
         self.cache.send_modify(|cache| {
-            let slices = cache.slices.get_or_insert_default();
-            change(slices);
-            count = slices.count();
+            let store = cache.objects.get_or_insert_default();
+            change(store);
+            count = store.count();
             if cache.failure.is_some() {
                 cache.set_failure(None);
             }
         });
-        if count > SLICES_MAX {
-            return Err(DiscoveryError::InvalidResponse("too many EndpointSlices"));
+        if count > OBJECTS_MAX {
+            return Err(DiscoveryError::InvalidResponse("too many objects"));
         }
         Ok(())
     }
@@ -181,7 +206,8 @@ impl Reflector {
 /// Converts an error of the watcher. Its own text is not used, because it may quote a whole response.
 fn cause(error: watcher::Error) -> DiscoveryError {
     use watcher::Error;
-    let unreadable = DiscoveryError::InvalidResponse("not a list or an event of EndpointSlices");
+    let unreadable =
+        DiscoveryError::InvalidResponse("not a list or an event of the watched objects");
     match error {
         Error::WatchError(status) | Error::WatchFailed(kube::Error::Api(status)) => {
             DiscoveryError::Status(status.code)

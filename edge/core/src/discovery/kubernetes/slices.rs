@@ -2,16 +2,23 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort, EndpointSlice};
+use k8s_openapi::api::discovery::v1::{Endpoint, EndpointSlice};
 use kube::ResourceExt as _;
 
-use super::port::PortSelector;
+use super::{
+    port::{PortSelector, SlicePorts},
+    reflector::Store,
+};
 use crate::discovery::{
     INSTANCES_MAX, Instance, instance::PRIORITY_LAST, provider::DiscoveryError,
 };
 
 /// The label that names the service of a slice.
 pub(super) const SERVICE_LABEL: &str = "kubernetes.io/service-name";
+
+/// The label that names who writes a slice, and its value for Kubernetes' own controller.
+pub(super) const MANAGER_LABEL: &str = "endpointslice.kubernetes.io/managed-by";
+pub(super) const KUBERNETES_MANAGER: &str = "endpointslice-controller.k8s.io";
 
 /// All slices of a namespace.
 #[derive(Debug, Default)]
@@ -32,7 +39,7 @@ struct Service {
 /// The few fields of a slice that are kept: most services of a namespace belong to no API.
 #[derive(Debug)]
 struct Slice {
-    ports: Vec<EndpointPort>,
+    ports: SlicePorts,
     endpoints: Box<[ServingEndpoint]>,
 }
 
@@ -43,24 +50,31 @@ struct ServingEndpoint {
     is_terminating: bool,
 }
 
-impl Slices {
-    /// Returns an empty set that repeats none of this one's versions.
-    pub(super) fn successor(&self) -> Self {
+impl Store for Slices {
+    type Object = EndpointSlice;
+
+    const LABELS: Option<&str> = Some(SERVICE_LABEL);
+
+    /// The successor repeats none of this one's versions.
+    fn successor(&self) -> Self {
         Self {
             changes: self.changes,
             ..Self::default()
         }
     }
 
-    /// Inserts or replaces a slice by name.
-    pub(super) fn put(&mut self, slice: &EndpointSlice) {
+    fn put(&mut self, slice: &EndpointSlice) {
         self.remove(slice);
         let Some(owner) = slice.labels().get(SERVICE_LABEL) else {
             return;
         };
         let serving = slice.endpoints.iter().filter_map(ServingEndpoint::of);
+        let manager = slice.labels().get(MANAGER_LABEL);
         let kept = Slice {
-            ports: slice.ports.clone().unwrap_or_default(),
+            ports: SlicePorts {
+                all: slice.ports.clone().unwrap_or_default(),
+                are_derived: manager.is_some_and(|it| it == KUBERNETES_MANAGER),
+            },
             endpoints: serving.take(INSTANCES_MAX).collect(),
         };
         let service = self.services.entry(owner.clone()).or_default();
@@ -69,7 +83,7 @@ impl Slices {
         self.owners.insert(slice.name_any(), owner.clone());
     }
 
-    pub(super) fn remove(&mut self, slice: &EndpointSlice) {
+    fn remove(&mut self, slice: &EndpointSlice) {
         self.changes += 1;
         let name = slice.name_any();
         if let Some(owner) = self.owners.remove(&name)
@@ -83,10 +97,12 @@ impl Slices {
         }
     }
 
-    pub(super) fn count(&self) -> usize {
+    fn count(&self) -> usize {
         self.owners.len()
     }
+}
 
+impl Slices {
     /// Returns a number that changes with the slices of `service`.
     pub(super) fn version(&self, service: &str) -> u64 {
         self.services.get(service).map_or(0, |it| it.version)
@@ -97,11 +113,11 @@ impl Slices {
     pub(super) fn instances(
         &self,
         service: &str,
-        port: &mut PortSelector,
+        port: PortSelector<'_>,
     ) -> Result<Vec<Instance>, DiscoveryError> {
         let service = self.services.get(service).into_iter();
         let slices = Vec::from_iter(service.flat_map(|it| it.slices.values()));
-        let ports = port.select(&Vec::from_iter(slices.iter().map(|it| &*it.ports)))?;
+        let ports = port.select(&Vec::from_iter(slices.iter().map(|it| &it.ports)))?;
         let mut all: Vec<Instance> = Vec::new();
         for (slice, port) in slices.iter().zip(ports) {
             if let Some(port) = port {

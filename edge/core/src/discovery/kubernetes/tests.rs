@@ -1,10 +1,12 @@
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use serde_json::{Value, json};
-use tidegate_model::api::{DiscoverySource, KUBERNETES_DISCOVERY, PortRenames, Service};
+use tidegate_model::api::{DiscoverySource, KUBERNETES_DISCOVERY, Service};
 
 use super::{
     port::PortSelector,
-    slices::{SERVICE_LABEL, Slices},
+    reflector::Store as _,
+    services::Services,
+    slices::{KUBERNETES_MANAGER, MANAGER_LABEL, SERVICE_LABEL, Slices},
     token::bearer,
 };
 use crate::{discovery::Instance, token_rule::TokenRule};
@@ -15,12 +17,8 @@ fn slice(name: &str, endpoints: &Value, ports: &Value) -> EndpointSlice {
     serde_json::from_value(object).unwrap()
 }
 
-fn named(port: Option<&str>) -> PortSelector {
-    PortSelector::new(port, PortRenames::Reported)
-}
-
 fn found(slices: &Slices, port: Option<&str>) -> Vec<String> {
-    let port = &mut named(port);
+    let port = PortSelector::OfSlices(port);
     let instances = slices.instances("web", port).unwrap();
     let texts = instances
         .iter()
@@ -82,7 +80,7 @@ fn a_port_is_chosen_by_name_or_number() {
     }
     for wanted in ["dns", "htpp", "80"] {
         let error = slices
-            .instances("web", &mut named(Some(wanted)))
+            .instances("web", PortSelector::OfSlices(Some(wanted)))
             .unwrap_err()
             .to_string();
         assert!(
@@ -91,53 +89,62 @@ fn a_port_is_chosen_by_name_or_number() {
         );
         assert!(
             slices
-                .instances("absent", &mut named(Some(wanted)))
+                .instances("absent", PortSelector::OfSlices(Some(wanted)))
                 .unwrap()
                 .is_empty()
         );
     }
-    let error = slices.instances("web", &mut named(None));
+    let error = slices.instances("web", PortSelector::OfSlices(None));
     let expected = "the service has several ports; set `port` to one of admin (9090), http (8080)";
     assert_eq!(error.unwrap_err().to_string(), expected);
 }
 
+/// Returns the pod's port for port 80 of a Service. `ports` are the names and targets of its ports 80 and 81.
+fn pod_port(ports: &str, slice_ports: &str, manager: &str) -> Option<u16> {
+    let pairs = |text: &str, key: &str| {
+        Vec::from_iter(text.split(' ').zip(80..).map(|(pair, port)| {
+            let (name, value) = pair.split_once(':').unwrap();
+            let mut pair = json!({"name": name, "port": port});
+            pair[key] = value.parse().unwrap_or_else(|_| json!(value));
+            pair
+        }))
+    };
+    let mut services = Services::default();
+    let service =
+        json!({"metadata": {"name": "web"}, "spec": {"ports": pairs(ports, "targetPort")}});
+    services.put(&serde_json::from_value(service).unwrap());
+    let endpoints = json!([{"addresses": ["10.0.0.1"]}]);
+    let mut slice = slice("a", &endpoints, &json!(pairs(slice_ports, "port")));
+    let labels = slice.metadata.labels.get_or_insert_default();
+    labels.insert(MANAGER_LABEL.to_owned(), manager.to_owned());
+    let mut slices = Slices::default();
+    slices.put(&slice);
+    let selector = PortSelector::OfService(services.port("web", 80).unwrap());
+    Some(slices.instances("web", selector).ok()?[0].port)
+}
+
 #[test]
-fn only_a_route_follows_a_renamed_port() {
-    let followed = |target_port| PortRenames::Followed { target_port };
-    let all = [PortRenames::Reported, followed(None), followed(Some(1))];
-    for (ports, expected) in [
-        ([("new", 1), ("b", 2)], [None, Some(1), Some(1)]),
-        ([("b", 1), ("a", 2)], [Some(2), Some(2), Some(1)]),
-        ([("a", 3), ("b", 2)], [Some(3), Some(3), Some(3)]),
-        ([("c", 3), ("b", 2)], [None, None, None]),
+fn a_port_of_a_service_leads_to_its_own_target() {
+    for (ports, slice_ports, expected) in [
+        ("a:web b:admin", "b:2 a:1", Some(1)),
+        ("b:web a:admin", "b:1 a:2", Some(1)),
+        (":web", ":1", Some(1)),
+        // The slices have not followed the Service yet.
+        ("b:1 a:2", "a:1 b:2", Some(1)),
+        ("a:3", "a:1", Some(1)),
+        // The pods have only the target of another port.
+        ("a:web b:admin", "b:1", None),
+        ("2:web b:admin", "b:2", None),
     ] {
-        let selected = all.map(|renames| {
-            let (mut selector, mut slices) =
-                (PortSelector::new(Some("a"), renames), Slices::default());
-            let [_, after] = [[("a", 1), ("b", 2)], ports].map(|ports| {
-                let ports = ports.map(|(name, port)| json!({"name": name, "port": port}));
-                slices.put(&slice(
-                    "a",
-                    &json!([{"addresses": ["10.0.0.1"]}]),
-                    &json!(ports),
-                ));
-                Some(slices.instances("web", &mut selector).ok()?[0].port)
-            });
-            after
-        });
-        assert_eq!(selected, expected, "{ports:?}");
+        let found = pod_port(ports, slice_ports, KUBERNETES_MANAGER);
+        assert_eq!(found, expected, "{ports} {slice_ports}");
     }
 }
 
 #[test]
-fn a_pod_without_the_named_port_gets_no_requests_on_the_same_number() {
-    let mut selector = PortSelector::new(Some("web"), PortRenames::Followed { target_port: None });
-    let mut slices = Slices::default();
-    for (name, address) in [("web", "10.0.0.1"), ("admin", "10.0.0.2")] {
-        let ports = json!([{"name": name, "port": 8080}]);
-        slices.put(&slice(name, &json!([{"addresses": [address]}]), &ports));
-        assert_eq!(slices.instances("web", &mut selector).unwrap().len(), 1);
-    }
+fn only_names_relate_the_slices_of_others_to_a_service() {
+    assert_eq!(pod_port("a:2 b:1", "a:1 b:2", "other"), Some(1));
+    assert_eq!(pod_port("b:1", "a:1", "other"), None);
 }
 
 #[test]

@@ -81,10 +81,8 @@ pub struct KubernetesDiscovery {
     pub namespace: String,
     /// The name of the service.
     pub service: String,
-    /// Port name or number; defaults to the first port of a slice.
-    pub port: Option<String>,
-    /// What happens when that port gets another name.
-    pub renames: PortRenames,
+    /// The port to call.
+    pub port: KubernetesPort,
     /// Token file, re-read for every request; `None` sends no token.
     pub token_file: Option<String>,
     /// CA file for the API server; if absent, `ssl` applies.
@@ -93,16 +91,13 @@ pub struct KubernetesDiscovery {
     pub ssl: SslOptions,
 }
 
-/// The effect of renaming the port of a Kubernetes service.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PortRenames {
-    /// The group has no endpoints until its author corrects the name.
-    Reported,
-    /// The pods keep their requests, because a controller will update the name.
-    Followed {
-        /// The number of the port in the pods, if it is known.
-        target_port: Option<u16>,
-    },
+/// Selects a port of a Kubernetes service.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum KubernetesPort {
+    /// The name or number of a port of the EndpointSlices, or else their only port.
+    OfSlices(Option<String>),
+    /// The number of a port of the Service. The account must also be allowed to watch Services.
+    OfService(u16),
 }
 
 /// DNS records.
@@ -271,8 +266,7 @@ impl KubernetesDiscovery {
             namespace: non_blank(at, &kubernetes::namespace)
                 .unwrap_or_else(|| kubernetes::namespace.default_text().to_owned()),
             service: at.required_text(&kubernetes::service, limits::SHORT_TEXT),
-            port: non_blank(at, &kubernetes::port),
-            renames: PortRenames::Reported,
+            port: KubernetesPort::OfSlices(non_blank(at, &kubernetes::port)),
             token_file: non_blank(at, &kubernetes::tokenFile)
                 .or_else(|| in_cluster_default(KUBERNETES_TOKEN)),
             ca_file: non_blank(at, &kubernetes::caFile)

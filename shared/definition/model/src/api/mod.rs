@@ -37,7 +37,7 @@ pub use definition::{Api, ApiKind, UNASSIGNED};
 pub use deprecation::Deprecation;
 pub use discovery::{
     CONSUL_DISCOVERY, ConsulDiscovery, DNS_DISCOVERY, DiscoveryConfiguration, DiscoverySource,
-    DnsDiscovery, DnsRecords, KUBERNETES_DISCOVERY, KubernetesDiscovery, PortRenames,
+    DnsDiscovery, DnsRecords, KUBERNETES_DISCOVERY, KubernetesDiscovery, KubernetesPort,
 };
 pub use endpoint::{
     Endpoint, EndpointGroup, EndpointServices, HTTP_PROXY, LLM_PROXY, MCP_PROXY, Service,

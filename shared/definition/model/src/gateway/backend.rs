@@ -30,10 +30,8 @@ manifest_structs! {
         pub namespace: String => namespace: Text.required(),
         /// The name of the Service.
         pub name: String => name: Text.required(),
-        /// The name of its port, if it has several.
-        pub port_name: Option<String> => portName: Text,
-        /// The number of that port in the pods. It takes precedence while the Service has it, so that a rename interrupts nothing.
-        pub target_port: Option<u16> => targetPort: PORT,
+        /// The `port` of one of its TCP ports.
+        pub port: u16 => port: PORT.required(),
     }
 
     /// A server at a fixed address.
@@ -93,9 +91,6 @@ impl Validate for Upstream {
                 let at = at.field("target.service");
                 at.field("namespace").dns_label(&service.namespace);
                 at.field("name").dns_label(&service.name);
-                if let Some(name) = &service.port_name {
-                    at.field("portName").dns_label(name);
-                }
             }
             Target::Address(address) if address.host.parse::<IpAddr>().is_ok() => {}
             Target::Address(address) => at.field("target.address.host").host(&address.host),

@@ -48,7 +48,7 @@ rules:
     retry: {attempts: 2, statuses: [503], backoffMs: 5}
     backends:
       - upstream:
-          target: {service: {namespace: shop, name: orders, portName: web, targetPort: 8080}}
+          target: {service: {namespace: shop, name: orders, port: 80}}
           http2: true
           tls: {serverName: a.test, caCertificates: roots, dnsNames: ['*.a.test'], uris: ['spiffe://a.test/b']}
       - {upstream: {target: {invalid: missing}}, weight: 0, filters: {redirect: {}}}
@@ -166,7 +166,7 @@ fn violations_of_a_rule_name_the_field() {
         ("cors: {allowOrigins: ['https://.*']}", "cors.allowOrigins[0]"),
         ("retry: {attempts: 11}", "retry.attempts"),
         ("backends: [{weight: 1}]", "backends[0].upstream"),
-        ("backends: [{upstream: {target: {service: {namespace: a/b, name: c}}}}]", "backends[0].upstream.target.service.namespace"),
+        ("backends: [{upstream: {target: {service: {namespace: a/b, name: c, port: 80}}}}]", "backends[0].upstream.target.service.namespace"),
     ] {
         let spec = route_spec("", rule);
         assert_eq!(paths(&(ROUTE.validate)(&spec)), [format!("rules[0].{path}").as_str()], "{rule}");

@@ -1,0 +1,58 @@
+//! The ports of Services. A route names one by its number, which EndpointSlices lack.
+
+use std::{collections::HashMap, rc::Rc};
+
+use k8s_openapi::{api::core::v1::Service, apimachinery::pkg::util::intstr::IntOrString};
+use kube::ResourceExt as _;
+
+use super::reflector::Store;
+
+/// The TCP ports of all Services of a namespace.
+#[derive(Debug, Default)]
+pub(super) struct Services(HashMap<String, Box<[Rc<ServicePort>]>>);
+
+#[derive(Debug, PartialEq)]
+pub(super) struct ServicePort {
+    number: i32,
+    /// Empty for an unnamed port, as in slices.
+    pub(super) name: String,
+    /// The `targetPort`, if it is a number.
+    pub(super) target: Option<i32>,
+}
+
+impl Services {
+    pub(super) fn port(&self, service: &str, number: u16) -> Option<&Rc<ServicePort>> {
+        self.0
+            .get(service)?
+            .iter()
+            .find(|it| it.number == i32::from(number))
+    }
+}
+
+impl Store for Services {
+    type Object = Service;
+
+    fn put(&mut self, service: &Service) {
+        let ports = service.spec.iter().flat_map(|it| it.ports.iter().flatten());
+        let tcp = ports.filter(|it| it.protocol.as_deref().is_none_or(|it| it == "TCP"));
+        let kept = tcp.map(|port| {
+            Rc::new(ServicePort {
+                number: port.port,
+                name: port.name.clone().unwrap_or_default(),
+                target: match port.target_port {
+                    Some(IntOrString::Int(number)) => Some(number),
+                    _ => None,
+                },
+            })
+        });
+        self.0.insert(service.name_any(), kept.collect());
+    }
+
+    fn remove(&mut self, service: &Service) {
+        self.0.remove(&service.name_any());
+    }
+
+    fn count(&self) -> usize {
+        self.0.len()
+    }
+}
