@@ -18,8 +18,11 @@ fn has_flag(workload: &Value, flag: &str) -> bool {
 #[test]
 fn one_value_connects_controller_job_and_edges() -> anyhow::Result<()> {
     let (release, set) = (Release::new("tidegate")?, "networkPolicy.enabled=true");
-    let discovery = format!("ClusterRole/{}:tidegate-edge:discovery", release.namespace);
-    assert!(release.validate(ENABLED, set)?.contains(&discovery));
+    let accepted = release.validate(ENABLED, set)?;
+    for purpose in ["discovery", "routes"] {
+        let role = format!("ClusterRole/{}:tidegate-edge:{purpose}", release.namespace);
+        assert!(accepted.contains(&role), "{role}");
+    }
     let objects = release.render(ENABLED, set)?;
     let class = find(&objects, "GatewayClass", "tidegate")?;
     assert_eq!(class["controllerName"], "tidegate.io/tidegate");

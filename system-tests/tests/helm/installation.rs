@@ -284,10 +284,10 @@ fn may(
     namespace: &str,
     name: &str,
 ) -> anyhow::Result<bool> {
-    let group = if resource == "secrets" {
-        ""
-    } else {
+    let group = if resource == "endpointslices" {
         "discovery.k8s.io"
+    } else {
+        ""
     };
     let review = json!({"spec": {
         "user": format!("system:serviceaccount:{}:tidegate-edge", release.namespace),
@@ -307,6 +307,7 @@ fn edges_have_only_the_listed_rights(release: &Release, application: &str) -> an
         ("list", "secrets", application, "", false),
         ("get", "secrets", own, "tidegate-node", false),
         ("list", "endpointslices", own, "", false),
+        ("list", "services", application, "", false),
     ] {
         let what = format!("{verb} of {resource} {namespace}/{name} to be {is_allowed}");
         eventually(&what, TEST_TIMEOUT, || {
