@@ -42,7 +42,7 @@ pub(crate) enum DiscoveryError {
     /// The service has ports, but not the selected one, and so no endpoints.
     #[error("the service's pods have no such port; set `port` to one of {0}")]
     UnknownPort(String),
-    /// The same for the port of a Service, which a route names.
+    /// The slices have ports, but not the port of the Service that a route names.
     #[error(
         "no EndpointSlice has this port of the Service; check its `targetPort` and name against {0}"
     )]

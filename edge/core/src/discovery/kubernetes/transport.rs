@@ -39,7 +39,7 @@ pub(super) const PAGES_MAX: usize = 40;
 /// Largest page. A slice holds 100 endpoints, rarely 1000.
 const PAGE_BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// Longest line of a watch: one slice.
+/// Longest line of a watch: one object.
 const LINE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 /// What a watch reads, and as whom. Groups share a watch only if all of it is equal, so none sees more than its own

@@ -30,7 +30,7 @@ manifest_structs! {
         pub namespace: String => namespace: Text.required(),
         /// The name of the Service.
         pub name: String => name: Text.required(),
-        /// The `port` of one of its TCP ports.
+        /// The number of a TCP port of the Service, not its `targetPort`.
         pub port: u16 => port: PORT.required(),
     }
 
