@@ -285,8 +285,18 @@ impl Edge {
     }
 
     pub(super) fn await_settled(&self, labels: &[&str], count: u64) -> anyhow::Result<()> {
+        self.await_metric("tidegate_edge_messages_settled_total", labels, count)
+    }
+
+    /// Waits for a count. The edge counts a message after writing it, so its client can read it first.
+    pub(super) fn await_metric(
+        &self,
+        name: &str,
+        labels: &[&str],
+        count: u64,
+    ) -> anyhow::Result<()> {
         eventually(&format!("{count} of {labels:?}"), TEST_TIMEOUT, || {
-            let found = self.settled(labels)?;
+            let found = self.metric(name, labels)?;
             ensure!(found == count, "there are {found}");
             Ok(true)
         })

@@ -215,8 +215,11 @@ fn a_client_that_does_not_read_holds_back_only_itself() -> anyhow::Result<()> {
         COUNT
     );
     // What the socket buffers hold, of 32 MB.
-    let taken = edge.metric("tidegate_edge_messages_total", &["slow"])?;
-    assert!((1..COUNT as u64 / 2).contains(&taken), "{taken}");
+    let taken = wait_for("a message to be counted", TEST_TIMEOUT, || {
+        let count = edge.metric("tidegate_edge_messages_total", &["slow"])?;
+        Ok((count > 0).then_some(count))
+    })?;
+    assert!(taken < COUNT as u64 / 2, "{taken}");
     Ok(())
 }
 

@@ -35,10 +35,13 @@ fn messages_are_counted_and_a_sample_is_logged() -> anyhow::Result<()> {
     edge.page("/news", "me")?;
     edge.post("/news", &[("Authorization", "Basic hidden")], "sent")?;
 
-    let count = |labels| edge.metric("tidegate_edge_messages_total", labels);
-    assert_eq!(count(&["news", "subscribe", "delivered"])?, 24);
-    assert_eq!(count(&["news", "subscribe", "filtered"])?, 1);
-    assert_eq!(count(&["news", "publish", "delivered"])?, 1);
+    for (labels, count) in [
+        (["news", "subscribe", "delivered"], 24),
+        (["news", "subscribe", "filtered"], 1),
+        (["news", "publish", "delivered"], 1),
+    ] {
+        edge.await_metric("tidegate_edge_messages_total", &labels, count)?;
+    }
 
     let text = wait_for("the POST to be logged", TEST_TIMEOUT, || {
         Ok(Some(std::fs::read_to_string(&log)?).filter(|text| {
