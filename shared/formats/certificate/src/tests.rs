@@ -28,6 +28,22 @@ fn errors_tell_which_part_is_wrong() {
     );
 }
 
+#[test]
+fn a_certificate_of_version_1_is_not_blamed_on_its_key() {
+    // The field `version` counts from 0 (RFC 5280 §4.1).
+    const VERSION_3: [u8; 5] = [0xa0, 3, 2, 1, 2];
+    let key = rcgen::KeyPair::generate().unwrap();
+    let certificate = rcgen::CertificateParams::default().self_signed(&key);
+    let mut der = certificate.unwrap().der().to_vec();
+    let field = der.windows(5).position(|it| it == VERSION_3).unwrap();
+    der[field + 4] = 0;
+    let chain = pem("CERTIFICATE", &der);
+    assert!(names_and_validity(&chain).is_some());
+    let error = KeyPair::parse(&chain, &key.serialize_pem()).unwrap_err();
+    assert_eq!(error.field(), "certificate");
+    assert!(error.to_string().contains("version 3"));
+}
+
 type Issuer = rcgen::CertifiedIssuer<'static, rcgen::KeyPair>;
 
 /// In 2033.

@@ -4,6 +4,7 @@ use std::io::Write as _;
 
 use serde_json::json;
 use tidegate_edge_http::GatewaySettings;
+use tidegate_edge_transport::upstream::TargetOptions;
 use tidegate_policy::budget::{Budgets, Resource};
 
 use super::fixture::{RoutedEdge, apis, backend, prefix, route, rule};
@@ -30,6 +31,21 @@ fn a_grpc_call_can_pause_before_its_response() {
         assert_eq!(response.headers().get("grpc-status"), None);
         edge
     });
+}
+
+#[test]
+fn a_backend_takes_more_streams_than_the_default_connection_limit() {
+    let upstream = Upstream::scripted(|_received, stream| {
+        write!(stream, "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n").is_ok()
+    });
+    let edge = RoutedEdge::serving(json!([{"backends": [backend(upstream.address)]}]));
+    let mut streams = Vec::new();
+    for _ in 0..=TargetOptions::new("", 0).connections_max {
+        let mut client = connect(edge.address);
+        write!(client, "GET / HTTP/1.1\r\nHost: a.test\r\n\r\n").unwrap();
+        assert!(read_head(&mut client).starts_with("HTTP/1.1 200"));
+        streams.push(client);
+    }
 }
 
 #[test]
