@@ -3,7 +3,7 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicU64, Ordering},
     },
     thread,
     time::{Duration, Instant},
@@ -11,7 +11,7 @@ use std::{
 
 use serde_json::json;
 use tidegate_edge_testkit::definition::{add_header, api, object, snapshot};
-use tidegate_testkit::TEST_TIMEOUT;
+use tidegate_testkit::{TEST_TIMEOUT, eventually};
 
 use crate::{client::get, edge::Edge, upstream::Upstream};
 
@@ -27,20 +27,20 @@ fn swaps_under_load_lose_nothing_and_never_mix_versions() {
     };
     let edge = Edge::start(&snapshot(1, vec![definition(1)], vec![]));
     let done = Arc::new(AtomicBool::new(false));
+    let newest_served = Arc::new(AtomicU64::new(0));
     let clients: Vec<_> = (0..4)
         .map(|_| {
             let (done, address) = (Arc::clone(&done), edge.address);
+            let newest_served = Arc::clone(&newest_served);
             thread::spawn(move || {
-                let mut count = 0;
                 while !done.load(Ordering::Relaxed) {
                     let response = get(address, "/", &[]);
                     assert_eq!(response.status, 200, "{response:?}");
                     let version = response.header("x-version").unwrap();
                     let sent = format!("x-version: {version}\r\n");
                     assert!(response.body.contains(&sent), "{response:?}");
-                    count += 1;
+                    newest_served.fetch_max(version.parse().unwrap(), Ordering::Relaxed);
                 }
-                count
             })
         })
         .collect();
@@ -50,15 +50,15 @@ fn swaps_under_load_lose_nothing_and_never_mix_versions() {
                 .rejected,
             []
         );
-        thread::sleep(Duration::from_millis(10));
+        eventually("a response of the new version", TEST_TIMEOUT, || {
+            Ok(newest_served.load(Ordering::Relaxed) == version)
+        })
+        .unwrap();
     }
     done.store(true, Ordering::Relaxed);
-    let responded: usize = clients
-        .into_iter()
-        .map(|client| client.join().unwrap())
-        .sum();
-    assert!(responded > 20, "{responded}");
-    assert_eq!(get(edge.address, "/", &[]).header("x-version"), Some("59"));
+    for client in clients {
+        client.join().unwrap();
+    }
 }
 
 #[test]
