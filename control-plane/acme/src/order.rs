@@ -3,7 +3,8 @@
 use std::{fmt, time::Duration};
 
 use instant_acme::{
-    AuthorizationStatus, ChallengeStatus, ChallengeType, Error, OrderStatus, RetryPolicy,
+    AuthorizationStatus, AuthorizedIdentifier, ChallengeStatus, ChallengeType, Error, OrderStatus,
+    RetryPolicy,
 };
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use tidegate_model::{
@@ -106,7 +107,13 @@ impl Order {
                 && let Some(mut challenge) = authorization.challenge(self.challenge_type.clone())
                 && challenge.status == ChallengeStatus::Pending
             {
-                challenge.set_ready().await?;
+                let mut result = challenge.set_ready().await;
+                // A fast authority reports a failed validation here, without the host.
+                if let Err(Error::Api(problem)) = &mut result {
+                    let detail = problem.detail.as_deref().unwrap_or("no cause is given");
+                    problem.detail = Some(failed_validation(challenge.identifier(), detail));
+                }
+                result?;
             }
         }
         match self.inner.poll_ready(&POLLING).await {
@@ -140,10 +147,7 @@ impl Order {
                 .iter()
                 .find_map(|it| it.error.as_ref()?.detail.as_ref())
             {
-                return Ok(format!(
-                    "the validation of {} has failed: {detail}",
-                    state.identifier()
-                ));
+                return Ok(failed_validation(&state.identifier(), detail));
             }
         }
         Ok(self
@@ -155,6 +159,10 @@ impl Order {
     }
 }
 
+fn failed_validation(host: &AuthorizedIdentifier<'_>, detail: &str) -> String {
+    format!("the validation of {host} has failed: {detail}")
+}
+
 fn signing_request(hosts: &[String], key: &str) -> Result<Vec<u8>, rcgen::Error> {
     let mut parameters = CertificateParams::new(hosts)?;
     parameters.distinguished_name = DistinguishedName::new();
@@ -162,4 +170,69 @@ fn signing_request(hosts: &[String], key: &str) -> Result<Vec<u8>, rcgen::Error>
         .serialize_request(&KeyPair::from_pem(key)?)?
         .der()
         .to_vec())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::pin::Pin;
+
+    use bytes::Bytes;
+    use http::{Request, Response};
+    use http_body_util::Full;
+    use instant_acme::{Account, BodyWrapper, BytesResponse, HttpClient, NewAccount};
+    use serde_json::json;
+
+    use super::*;
+
+    /// An authority whose response to a challenge already has a problem of this type.
+    struct FailsAtOnce(&'static str);
+
+    impl HttpClient for FailsAtOnce {
+        fn request(
+            &self,
+            request: Request<BodyWrapper<Bytes>>,
+        ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, Error>> + Send>> {
+            let mut challenge =
+                json!({"type": "dns-01", "url": "/challenge", "token": "a", "status": "pending"});
+            let body = match request.uri().path() {
+                "/order" => {
+                    json!({"status": "pending", "authorizations": ["/host"], "finalize": "/"})
+                }
+                "/host" => json!({"status": "pending", "challenges": [challenge],
+                    "identifier": {"type": "dns", "value": "shop.test"}}),
+                "/challenge" => {
+                    let name = format!("urn:ietf:params:acme:error:{}", self.0);
+                    challenge["error"] = json!({"type": name, "detail": "no record"});
+                    challenge
+                }
+                _ => json!({"newNonce": "/", "newAccount": "/", "newOrder": "/"}),
+            };
+            let response = Response::builder()
+                .header("replay-nonce", "1")
+                .header("location", "/")
+                .body(Full::new(Bytes::from(body.to_string())));
+            Box::pin(async { Ok(response.unwrap().into()) })
+        }
+    }
+
+    #[tokio::test]
+    async fn a_challenge_that_fails_at_once_names_its_host() {
+        let new = NewAccount {
+            contact: &[],
+            terms_of_service_agreed: true,
+            only_return_existing: false,
+        };
+        for (problem, ends_order) in [("unauthorized", true), ("serverInternal", false)] {
+            let builder = Account::builder_with_http(Box::new(FailsAtOnce(problem)));
+            let (account, _) = builder.create(&new, "/".to_owned(), None).await.unwrap();
+            let mut order = Order {
+                inner: account.order("/order".to_owned()).await.unwrap(),
+                challenge_type: ChallengeType::Dns01,
+            };
+            let error = order.validate().await.unwrap_err();
+            let expected = "the validation of shop.test has failed: no record";
+            assert!(error.to_string().contains(expected), "{error}");
+            assert_eq!(error.ends_order(), ends_order, "{error}");
+        }
+    }
 }
