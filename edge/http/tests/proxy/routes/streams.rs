@@ -4,8 +4,8 @@ use std::io::Write as _;
 
 use serde_json::json;
 use tidegate_edge_http::GatewaySettings;
-use tidegate_edge_transport::upstream::TargetOptions;
 use tidegate_policy::budget::{Budgets, Resource};
+use tidegate_telemetry::open_files;
 
 use super::fixture::{RoutedEdge, apis, backend, prefix, route, rule};
 use crate::{
@@ -34,17 +34,26 @@ fn a_grpc_call_can_pause_before_its_response() {
 }
 
 #[test]
-fn a_backend_takes_more_streams_than_the_default_connection_limit() {
+fn one_endpoint_takes_over_a_thousand_streams() {
+    const STREAMS: u64 = 1100;
+    // Both ends of both connections of a stream are in this process.
+    open_files::raise_limit(5 * STREAMS);
     let upstream = Upstream::scripted(|_received, stream| {
         write!(stream, "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n").is_ok()
     });
     let edge = RoutedEdge::serving(json!([{"backends": [backend(upstream.address)]}]));
     let mut streams = Vec::new();
-    for _ in 0..=TargetOptions::new("", 0).connections_max {
-        let mut client = connect(edge.address);
-        write!(client, "GET / HTTP/1.1\r\nHost: a.test\r\n\r\n").unwrap();
-        assert!(read_head(&mut client).starts_with("HTTP/1.1 200"));
-        streams.push(client);
+    // A batch fits in the backlog of a listener.
+    for _ in 0..STREAMS / 50 {
+        let mut batch = [(); 50].map(|()| connect(edge.address));
+        for client in &mut batch {
+            write!(client, "GET / HTTP/1.1\r\nHost: a.test\r\n\r\n").unwrap();
+        }
+        for client in &mut batch {
+            let head = read_head(client);
+            assert!(head.starts_with("HTTP/1.1 200"), "{head}");
+        }
+        streams.extend(batch);
     }
 }
 
