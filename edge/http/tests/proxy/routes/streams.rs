@@ -34,18 +34,20 @@ fn a_grpc_call_can_pause_before_its_response() {
 }
 
 #[test]
-fn one_endpoint_takes_over_a_thousand_streams() {
-    const STREAMS: u64 = 1100;
-    // Both ends of both connections of a stream are in this process.
-    open_files::raise_limit(5 * STREAMS);
+fn one_endpoint_serves_more_than_a_thousand_streams() {
+    const STREAMS: usize = 1100;
+    /// Fits in the backlog of a listener.
+    const BATCH_SIZE: usize = 50;
+    /// The client has one, the edge two, and the mock upstream two.
+    const FILES_PER_STREAM: usize = 5;
+    open_files::raise_limit((STREAMS * FILES_PER_STREAM) as u64);
     let upstream = Upstream::scripted(|_received, stream| {
         write!(stream, "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n").is_ok()
     });
     let edge = RoutedEdge::serving(json!([{"backends": [backend(upstream.address)]}]));
     let mut streams = Vec::new();
-    // A batch fits in the backlog of a listener.
-    for _ in 0..STREAMS / 50 {
-        let mut batch = [(); 50].map(|()| connect(edge.address));
+    while streams.len() < STREAMS {
+        let mut batch = [(); BATCH_SIZE].map(|()| connect(edge.address));
         for client in &mut batch {
             write!(client, "GET / HTTP/1.1\r\nHost: a.test\r\n\r\n").unwrap();
         }
