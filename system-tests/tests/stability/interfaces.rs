@@ -34,31 +34,39 @@ fn get_from_node(system: &System, path: &str) -> anyhow::Result<String> {
     )
 }
 
-/// The REST crate's own tests show that its OpenAPI document lists exactly the routes that are served.
 #[test]
-fn released_rest_routes_are_kept() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--edges", "0", "--no-sample"])?;
-    let document: Value = serde_json::from_str(&get_from_node(&system, "/openapi.json")?)?;
-    let mut lines = released::rest_routes(&document);
-    for server in document["servers"].as_array().context("servers")? {
-        lines.push(format!("server {}", server["url"]));
+fn released_routes_metrics_and_variables_are_kept() -> anyhow::Result<()> {
+    let system = System::start_with(&TIDEGATE, &[], &[("TIDEGATE_LOG", "debug")])?;
+    check_rest_routes(&system)?;
+    check_metrics(&system)?;
+    check_variables(&system)
+}
+
+/// The REST crate's own tests show that its OpenAPI documents list exactly the routes that are served.
+fn check_rest_routes(system: &System) -> anyhow::Result<()> {
+    for (list, path) in [
+        ("rest", "/openapi.json"),
+        ("rest-v1", "/management/openapi.json"),
+        ("automation", "/automation/openapi.json"),
+    ] {
+        let document: Value = serde_json::from_str(&get_from_node(system, path)?)?;
+        let mut lines = released::rest_routes(&document);
+        for server in document["servers"].as_array().context("servers")? {
+            lines.push(format!("server {}", server["url"]));
+        }
+        released::check(list, lines)?;
     }
-    released::check("rest", lines)?;
-    let automation = serde_json::from_str(&get_from_node(&system, "/automation/openapi.json")?)?;
-    released::check("automation", released::rest_routes(&automation))
+    Ok(())
 }
 
 /// Names come from the reference page, which is generated from the source; types and labels from a scrape, which lacks
 /// the metrics of features that are not in use.
-#[test]
-fn released_metrics_are_kept() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &[])?;
+fn check_metrics(system: &System) -> anyhow::Result<()> {
     assert_eq!(http::get(system.edge(0)?, "/echo")?.status, 200);
     let technical = system.address("edges", 0, "technical")?;
     // Some samples appear a moment after the start.
     wait_for("all released metrics", TEST_TIMEOUT, || {
-        let scrape =
-            http::get(technical, "/metrics")?.text() + &get_from_node(&system, "/metrics")?;
+        let scrape = http::get(technical, "/metrics")?.text() + &get_from_node(system, "/metrics")?;
         ensure_documented(&metrics(&scrape))?;
         released::check("metrics", metrics(&scrape)).map(Some)
     })
@@ -102,9 +110,7 @@ fn metrics(scrape: &str) -> Vec<String> {
 }
 
 /// Variables that have no corresponding flag.
-#[test]
-fn released_variables_without_a_flag_are_read() -> anyhow::Result<()> {
-    let system = System::start_with(&TIDEGATE, &["--no-sample"], &[("TIDEGATE_LOG", "debug")])?;
+fn check_variables(system: &System) -> anyhow::Result<()> {
     for name in ["control-1", "edge-1"] {
         let log = fs::read_to_string(system.data_dir().join(format!("logs/{name}.log")))?;
         assert!(
