@@ -244,12 +244,7 @@ impl Driver {
     async fn perform(&mut self, link: &Link, effects: Vec<Effect>) -> Option<Disconnect> {
         for effect in effects {
             let message = match effect {
-                Effect::Send(mut message) => {
-                    if let Some(edge_message::Kind::Hello(hello)) = &mut message.kind {
-                        hello.follows_waves &= EdgeProfile::of(self.edge.address).follows_waves;
-                    }
-                    message
-                }
+                Effect::Send(message) => message,
                 Effect::Heartbeat(active) => heartbeat(active),
                 Effect::Close(CloseReason::Untrusted(_)) => return Some(Disconnect::Untrusted),
                 Effect::Close(_) => return Some(Disconnect::Broken),

@@ -7,7 +7,7 @@ use tidegate_consensus::StateView;
 use tidegate_control_distribution::rollouts::{Change, ROLLOUTS, Rollout, Status};
 use tidegate_state::{
     ApiRecord, ApplicationRecord, Collection as _, EnvironmentId, Op, Reply, Resource,
-    RolloutSubject, SubscriptionId, SubscriptionRecord, SubscriptionStatus, TagSet, Txn, level,
+    RolloutSubject, SubscriptionId, SubscriptionRecord, SubscriptionStatus, TagSet, Txn,
     op::{Deploy, PutApi, PutApplication, PutSubscription, SetFeatureLevel},
     query,
 };
@@ -47,9 +47,8 @@ pub(crate) async fn set_up(world: &World, object: &Bytes) {
         name: APPLICATION.to_owned(),
         ..ApplicationRecord::default()
     };
-    let level = level::ROLLOUTS;
     let ops = vec![
-        SetFeatureLevel { level }.into(),
+        SetFeatureLevel::SUPPORTED.into(),
         api.into(),
         deployment(1, object.clone()).into(),
         PutApplication {

@@ -8,26 +8,18 @@ use tidegate_model::{
     access::{ENVIRONMENT, GROUP, ROLE, Role, Scope, built_in_role},
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader, Table, level,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader, Table,
 };
 
-const fn global(kind: &'static str) -> Documents<'static> {
-    Documents {
-        kind,
-        level: level::USERS,
-        is_global: true,
-    }
-}
-
-pub const USERS: Documents<'static> = global(Kind::User.name());
+pub const USERS: Documents<'static> = Documents::global(Kind::User.name());
 /// Password hashes by user, as text. They are separate so that no code which shows a user has one.
-pub const PASSWORDS: Documents<'static> = global(Kind::Password.name());
-pub const GROUPS: Documents<'static> = global(GROUP.name());
+pub const PASSWORDS: Documents<'static> = Documents::global(Kind::Password.name());
+pub const GROUPS: Documents<'static> = Documents::global(GROUP.name());
 /// The custom roles.
-pub const ROLES: Documents<'static> = global(ROLE.name());
-pub const MEMBERSHIPS: Documents<'static> = global(Kind::Membership.name());
+pub const ROLES: Documents<'static> = Documents::global(ROLE.name());
+pub const MEMBERSHIPS: Documents<'static> = Documents::global(Kind::Membership.name());
 /// The settings of environments. An environment without a document has the defaults.
-pub const ENVIRONMENTS: Documents<'static> = global(ENVIRONMENT.name());
+pub const ENVIRONMENTS: Documents<'static> = Documents::global(ENVIRONMENT.name());
 
 /// Parses a stored JSON document.
 ///

@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use tidegate_model::access::{LEAD, PRIMARY_OWNER, built_in_roles};
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, EnvironmentId, Op, Page, ReadError, Resource,
-    StateReader, level, query::PAGE_MAX,
+    Collection as _, DocumentRecord, EnvironmentId, Op, Page, ReadError, Resource, StateReader,
+    query::PAGE_MAX,
 };
 
 use crate::{MEMBERSHIPS, Member, ROLES, Target, decode, encode};
@@ -64,14 +64,6 @@ impl Membership {
         self.target.scope().is_none() && self.roles.contains(LEAD)
     }
 
-    /// Returns the feature level that all nodes need to read it.
-    pub fn level(&self) -> u32 {
-        match self.is_lead() || self.is_received || self.target.asset_kind().is_some() {
-            true => level::OWNERSHIP,
-            false => level::USERS,
-        }
-    }
-
     /// Returns the operation that stores it.
     pub fn put_op(&self) -> Op {
         let (kind, environment, id) = self.target.parts();
@@ -92,11 +84,7 @@ impl Membership {
             document: encode(self).into(),
             owners,
         };
-        Documents {
-            level: self.level(),
-            ..MEMBERSHIPS
-        }
-        .put_op(EnvironmentId::NONE, record)
+        MEMBERSHIPS.put_op(EnvironmentId::NONE, record)
     }
 
     /// Reads a membership with its revision.

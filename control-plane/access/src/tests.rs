@@ -2,7 +2,7 @@ use serde_json::{Value, json};
 use tidegate_model::access::{Action, Permission, Role};
 use tidegate_state::{
     ApiId, ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, MemoryState, Op,
-    Reply, Txn, UserId, apply, level,
+    Reply, Txn, UserId, apply,
     op::{DeleteApi, PutApi, PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
@@ -19,9 +19,7 @@ impl World {
             trust_domain: "c".into(),
             epoch: 1,
         });
-        world.write(SetFeatureLevel {
-            level: level::USERS,
-        });
+        world.write(SetFeatureLevel::SUPPORTED);
         world.write(PutEnvironment {
             id: "E".into(),
             api_key_pepper: vec![1; 32].into(),

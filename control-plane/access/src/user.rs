@@ -29,13 +29,13 @@ pub struct User {
     pub link: Option<AccountLink>,
     /// 0 before the first login.
     pub last_login_ms: u64,
-    /// Set if a visitor of a portal has created the account. Needs feature level 6.
+    /// Set if a visitor of a portal has created the account.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub registration: Option<Registration>,
     /// The groups with `requiresMapping` or `keepsMembers` whose mappings the last login has evaluated, and has not matched.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub unmatched_groups: BTreeSet<String>,
-    /// Set if a migration has created the account. Needs feature level 7.
+    /// Set if a migration has created the account.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub former_login: Option<FormerLogin>,
     /// Set from the end of a link until the next login through the provider.

@@ -75,11 +75,7 @@ impl Analytics {
             Backend::Embedded => {
                 let folder = node.data_dir.join("analytics");
                 let free_min = node.disk_reserve_bytes.saturating_add(DISK_MARGIN_BYTES);
-                let (store, context) = (
-                    Sqlite::open(&folder, settings.retention, free_min),
-                    Arc::clone(&node),
-                );
-                let store = Arc::new(store.upgrading_when(move || context.has_monitoring_level()));
+                let store = Arc::new(Sqlite::open(&folder, settings.retention, free_min));
                 // So that files expire on a node that gets no batches. Calls report a failure.
                 tasks.spawn("analytics store", Arc::clone(&store).start_early());
                 let handoff = Arc::new(Handoff::new(folder.join("handoff"), free_min));
@@ -182,14 +178,7 @@ impl Analytics {
     }
 
     /// Stores a batch, or keeps it for the node that it was first sent to.
-    pub(crate) async fn accept(&self, mut batch: EdgeBatch) -> Result<(), StoreError> {
-        // An older node would leave out its part, and sums would be too low without saying so.
-        if let Some(batch) = &mut batch.batch
-            && !self.node.has_kafka_outcomes_level()
-        {
-            crate::rows::remove_kafka_counts(batch);
-        }
-
+    pub(crate) async fn accept(&self, batch: EdgeBatch) -> Result<(), StoreError> {
         let first_node = batch.batch.as_ref().map_or(0, |batch| batch.first_node);
         let result = match &self.handoff {
             Some(handoff) if ![0, self.node.node_id].contains(&first_node) => {

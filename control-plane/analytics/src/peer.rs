@@ -31,7 +31,7 @@ impl PeerStore {
         Self { peers, node }
     }
 
-    /// Returns `None` if the node stores no analytics: it is of an older release, or has them off.
+    /// Returns `None` if the node stores no analytics.
     async fn call<T, F>(
         &self,
         send: impl FnOnce(PeerStoreServiceClient<Channel>, Option<ClusterStamp>) -> F,

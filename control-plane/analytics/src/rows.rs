@@ -93,16 +93,6 @@ impl Rows {
     }
 }
 
-/// Removes Kafka requests and records, and the rollups that have nothing else.
-pub(crate) fn remove_kafka_counts(batch: &mut Batch) {
-    batch.rollups.retain_mut(|rollup| {
-        rollup
-            .measures
-            .as_mut()
-            .is_none_or(|sums| sums.kafka.take().is_none() || *sums != Measures::default())
-    });
-}
-
 /// Splits the rollups of a batch into tables, and adds its reports and losses.
 fn split(batch: &Batch, edge: &str, environment: &str) -> BTreeMap<RowKey, Measures> {
     let mut rows = BTreeMap::<_, Measures>::new();

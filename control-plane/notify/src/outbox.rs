@@ -8,22 +8,14 @@ use tidegate_model::{
 };
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader, Table,
-    level, stored_id,
+    stored_id,
 };
 
 /// The stored notifiers.
-pub const NOTIFIERS: Documents<'static> = Documents {
-    kind: NOTIFIER.name(),
-    level: level::DOCUMENTS,
-    is_global: false,
-};
+pub const NOTIFIERS: Documents<'static> = Documents::new(NOTIFIER.name());
 
 /// The ID of a batch is `<queue>/<UUID version 7>`, so a queue is listed in the order of time.
-pub const BATCHES: Documents<'static> = Documents {
-    kind: Kind::Notification.name(),
-    level: level::DOCUMENTS,
-    is_global: true,
-};
+pub const BATCHES: Documents<'static> = Documents::global(Kind::Notification.name());
 
 /// The addresses in one batch of a broadcast. A leader change repeats at most these.
 const RECIPIENTS_MAX: usize = 50;

@@ -64,18 +64,6 @@ impl NodeContext {
         }
     }
 
-    /// Whether the cluster stores regions, trace IDs and outcomes in its analytics.
-    pub fn has_monitoring_level(&self) -> bool {
-        query::feature_level(&self.consensus.state())
-            .is_ok_and(|active| active >= level::MONITORING)
-    }
-
-    /// Whether the cluster stores Kafka requests and records in its analytics.
-    pub fn has_kafka_outcomes_level(&self) -> bool {
-        query::feature_level(&self.consensus.state())
-            .is_ok_and(|active| active >= level::KAFKA_OUTCOMES)
-    }
-
     /// Returns the IDs of the removed nodes, each with the period of its membership in Unix milliseconds.
     ///
     /// # Errors

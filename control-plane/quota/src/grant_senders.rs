@@ -1,9 +1,6 @@
 //! Routes grants to edge streams. A grant may be for another edge than the one that reported.
 
-use std::{
-    collections::{HashMap, HashSet},
-    sync::Arc,
-};
+use std::{collections::HashMap, sync::Arc};
 
 use parking_lot::Mutex;
 use tidegate_quota::{EdgeId, Grant, TenantId};
@@ -74,13 +71,6 @@ impl GrantSenders {
         for sender in edges.values().filter(|sender| sender.tenant == tenant) {
             let _ = sender.grants.try_send(vec![grant]);
         }
-    }
-
-    /// Returns the names of the connected edges.
-    pub(crate) fn connected(&self) -> HashSet<Arc<str>> {
-        let edges = self.edges.lock();
-        let open = edges.values().filter(|sender| !sender.grants.is_closed());
-        open.map(|sender| Arc::clone(&sender.name)).collect()
     }
 
     /// Returns the name of a connected or recently connected edge.

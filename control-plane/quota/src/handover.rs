@@ -11,7 +11,7 @@ use prost::Message as _;
 use tidegate_consensus::ProposeError;
 use tidegate_proto::raft::v1::HandOverQuotasRequest;
 use tidegate_quota::shard::Shard;
-use tidegate_state::{QuotaMark, Reply, Txn, level, op::SetHighWaterMarks, query};
+use tidegate_state::{QuotaMark, Reply, Txn, op::SetHighWaterMarks};
 use tidegate_telemetry::{clock::now_ms, tasks::blocking};
 use tokio::time::{Instant, timeout, timeout_at};
 
@@ -69,13 +69,12 @@ impl Quotas {
 
     /// Closes the shards that this node owns in `epoch` and not among the `next` owners, and stores their exact counts.
     pub async fn hand_over(self: &Arc<Self>, epoch: u64, next: Vec<u64>) {
-        let level = query::feature_level(&self.consensus().state());
         let own = Some(self.context.node_id);
         let lost = Shard::all().filter(|shard| shard.owner(&next) != own);
         let lost: Vec<Shard> = lost
             .filter(|shard| self.owned_shards.owns(*shard, epoch))
             .collect();
-        if lost.is_empty() || !level.is_ok_and(|level| level >= level::EXACT_QUOTA_MARKS) {
+        if lost.is_empty() {
             return;
         }
         let deadline = Instant::now() + HANDOVER_TIMEOUT;

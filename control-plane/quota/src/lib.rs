@@ -33,7 +33,7 @@ mod stream;
 mod tenant;
 
 pub use self::{
-    counted_edges::CountedEdges,
+    counted_edges::is_uncounted,
     key_parts::KeyParts,
     peers::GetError,
     quotas::{Activity, Quotas},

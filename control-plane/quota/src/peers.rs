@@ -47,10 +47,7 @@ impl Quotas {
         let mut all = of_own?;
         for (node_id, response) in of_others {
             match response {
-                Ok(mut theirs) => {
-                    if !scope.restrict(&mut theirs) {
-                        all.silent_nodes.push(node_id);
-                    }
+                Ok(theirs) => {
                     all.quotas.extend(theirs.quotas);
                     all.total += theirs.total;
                 }

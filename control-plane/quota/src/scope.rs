@@ -2,8 +2,6 @@
 
 use std::collections::HashSet;
 
-use tidegate_proto::admin::v1::ListQuotasResponse;
-
 use crate::key_parts::KeyParts;
 
 /// A part of an environment's counters.
@@ -40,22 +38,6 @@ impl CounterScope {
             Self::Plans(plans) => plans.iter().cloned().collect(),
         }
     }
-
-    /// Applies the scope to the list of a peer, because an older release ignores it. Returns `false` if counters outside the
-    /// scope may have displaced some inside it.
-    pub(crate) fn restrict(&self, listed: &mut ListQuotasResponse) -> bool {
-        let count =
-            |listed: &ListQuotasResponse| u64::try_from(listed.quotas.len()).unwrap_or(u64::MAX);
-        let received = count(listed);
-        listed.quotas.retain(|quota| self.contains(&quota.key));
-        let kept = count(listed);
-        if kept == received {
-            return true;
-        }
-        let was_whole = listed.total == received;
-        listed.total = kept;
-        was_whole
-    }
 }
 
 /// The key of a Kafka limit has `kafka:MEASURE:LIMIT:` before its plan.
@@ -71,8 +53,6 @@ fn plan_of(key: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use tidegate_proto::admin::v1::Quota;
-
     use super::*;
 
     #[test]
@@ -80,24 +60,5 @@ mod tests {
         assert_eq!(plan_of("kafka:produced:1024:gold/s:custom"), "gold");
         assert_eq!(plan_of("kafka/s:q:1d"), "kafka");
         assert_eq!(plan_of("oidc-refresh:abc"), "");
-    }
-
-    #[test]
-    fn the_list_of_an_older_peer_loses_the_counters_of_others() {
-        let scope = CounterScope::from_wire(vec!["gold".to_owned()]);
-        let keys = ["gold/s:q:1d", "golden/s:gold:q:1d", "key=gold:q:1d", ""];
-        for (total, is_complete) in [(4, true), (9, false)] {
-            let quotas = keys.map(|key| Quota {
-                key: key.to_owned(),
-                ..Quota::default()
-            });
-            let mut listed = ListQuotasResponse {
-                quotas: quotas.to_vec(),
-                total,
-                ..ListQuotasResponse::default()
-            };
-            assert_eq!(scope.restrict(&mut listed), is_complete);
-            assert_eq!((listed.total, &listed.quotas[..]), (1, &quotas[..1]));
-        }
     }
 }

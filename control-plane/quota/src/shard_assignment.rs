@@ -10,9 +10,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use futures::future::join_all;
 use tidegate_consensus::{Consensus, Status};
 use tidegate_control_peers::Peers;
-use tidegate_state::{
-    QuotaOwner, QuotaOwnersRecord, ReadError, Reply, Txn, level, op::PutQuotaOwners, query,
-};
+use tidegate_state::{QuotaOwner, Reply, Txn, op::PutQuotaOwners, query};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
@@ -50,9 +48,8 @@ pub(crate) async fn run(quotas: Arc<Quotas>) {
             candidates = Candidates::default();
             continue;
         }
-        let owners = match current_owners(consensus) {
-            Ok(Some(owners)) => owners,
-            Ok(None) => continue,
+        let owners = match query::quota_owners(&consensus.state()) {
+            Ok(owners) => owners,
             Err(error) => {
                 tracing::error!(%error, "cannot read quota owners");
                 continue;
@@ -67,15 +64,6 @@ pub(crate) async fn run(quotas: Arc<Quotas>) {
                 .await;
             propose(consensus, owners.epoch, next).await;
         }
-    }
-}
-
-/// Returns the current owners; `None` while the feature level does not support quotas.
-fn current_owners(consensus: &Consensus) -> Result<Option<QuotaOwnersRecord>, ReadError> {
-    let state = consensus.state();
-    match query::feature_level(&state)? >= level::QUOTAS {
-        true => query::quota_owners(&state).map(Some),
-        false => Ok(None),
     }
 }
 

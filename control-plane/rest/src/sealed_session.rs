@@ -13,11 +13,11 @@ const PREFIX: &str = "tdg_portal-";
 
 /// Encrypts session tokens under a key that all nodes have.
 pub trait SessionSealer: Send + Sync {
-    /// Encrypts `token`. Returns `None` while the cluster may have nodes that cannot decrypt it.
+    /// Encrypts `token`.
     ///
     /// # Errors
-    /// Fails if the state cannot be read, or the encryption fails.
-    fn seal(&self, token: &str) -> Result<Option<Vec<u8>>, Box<dyn Error>>;
+    /// Fails if the encryption fails.
+    fn seal(&self, token: &str) -> Result<Vec<u8>, Box<dyn Error>>;
 
     /// Returns the token, if `sealed` is authentic.
     fn open(&self, sealed: &[u8]) -> Option<String>;
@@ -29,11 +29,11 @@ fn sealer(request: &Parts) -> Option<&Arc<dyn SessionSealer>> {
 
 /// Returns the value of the cookie for `token`, on the port of `request`.
 pub(crate) fn cookie_value(request: &Parts, token: &str) -> Result<String, Problem> {
-    let sealed = sealer(request).map_or(Ok(None), |sealer| sealer.seal(token));
-    Ok(match sealed.map_err(|error| internal(&error))? {
-        Some(sealed) => format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(sealed)),
-        None => token.to_owned(),
-    })
+    let Some(sealer) = sealer(request) else {
+        return Ok(token.to_owned());
+    };
+    let sealed = sealer.seal(token).map_err(|error| internal(&error))?;
+    Ok(format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(sealed)))
 }
 
 /// Returns the token in the value of a cookie, if that is sealed for the port of `request`.

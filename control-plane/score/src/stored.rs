@@ -5,16 +5,14 @@ use tidegate_model::{
     page::PAGE,
     ruleset::{RULESET, RULESET_FUNCTION},
 };
-use tidegate_state::{
-    ApiId, Collection as _, Documents, EnvironmentId, ReadError, StateReader, level,
-};
+use tidegate_state::{ApiId, Collection as _, Documents, EnvironmentId, ReadError, StateReader};
 
 /// The rulesets of an environment.
-pub const RULESETS: Documents<'static> = collection(RULESET.name());
+pub const RULESETS: Documents<'static> = Documents::new(RULESET.name());
 /// Their functions, by file name.
-pub const FUNCTIONS: Documents<'static> = collection(RULESET_FUNCTION.name());
+pub const FUNCTIONS: Documents<'static> = Documents::new(RULESET_FUNCTION.name());
 /// The pages of an environment. Those in OpenAPI and AsyncAPI have a secondary key, their [`page_key`].
-pub const PAGES: Documents<'static> = collection(PAGE.name());
+pub const PAGES: Documents<'static> = Documents::new(PAGE.name());
 
 /// Rulesets per environment.
 pub const RULESETS_MAX: usize = 32;
@@ -22,14 +20,6 @@ pub const RULESETS_MAX: usize = 32;
 pub const FUNCTIONS_MAX: usize = 100;
 /// OpenAPI and AsyncAPI pages per API.
 pub const PAGES_MAX: usize = 32;
-
-const fn collection(kind: &'static str) -> Documents<'static> {
-    Documents {
-        kind,
-        level: level::SCORES,
-        is_global: false,
-    }
-}
 
 /// Returns the digests of a page's API and of the page, so that the index alone shows whether a score is current.
 pub fn page_key(page: &Value) -> String {

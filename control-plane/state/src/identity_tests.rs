@@ -7,7 +7,7 @@ use proptest::{collection::vec, prelude::*};
 
 use crate::{
     AuthorityRecord, IdentityRecord, MemoryState, Op, Reply, Role, SigningKeyRecord, TokenRecord,
-    Txn, apply::apply_within, bounds::Bounds, code, level, op, query,
+    Txn, apply::apply_within, bounds::Bounds, code, op, query,
 };
 
 const CREATED_MS: u64 = 10;
@@ -153,8 +153,7 @@ fn prunes_long_unseen_identities() {
         .unwrap();
     node.run(20, join(1, "early", 1)).unwrap();
     assert_eq!(node.identity("edge/early").seen_ms, None, "an older level");
-    let level = level::SUPPORTED;
-    node.run(21, op::SetFeatureLevel { level }).unwrap();
+    node.run(21, op::SetFeatureLevel::SUPPORTED).unwrap();
     for (name, key) in [("gone", 2), ("back", 3), ("revoked", 4)] {
         node.run(30, join(1, name, key)).unwrap();
     }

@@ -8,7 +8,7 @@ use crate::{
     DynamicValuesRecord, EnvironmentId, KeyRecord, MemoryState, Op, Overlay, PlanId, Precondition,
     QuotaMark, QuotaOwner, ReadAhead, Reply, ResourceKind, StateReader as _, SubscriptionId,
     SubscriptionRecord, SubscriptionStatus, Table, TagSet, TokenRecord, Txn, Write,
-    apply::apply_within, bounds::Bounds, digest, invariants, level, op,
+    apply::apply_within, bounds::Bounds, digest, invariants, op,
 };
 
 const BOUNDS: Bounds = Bounds {
@@ -381,10 +381,7 @@ fn seed_txn() -> Txn {
         trust_domain: "c".to_owned(),
         epoch: 1,
     };
-    let level = op::SetFeatureLevel {
-        level: level::SUPPORTED,
-    };
-    let mut ops: Vec<Op> = vec![cluster.into(), level.into()];
+    let mut ops: Vec<Op> = vec![cluster.into(), op::SetFeatureLevel::SUPPORTED.into()];
     for environment in ENVIRONMENTS.map(String::from) {
         let api_key_pepper = Bytes::from_static(&[7; 32]);
         ops.push(

@@ -875,7 +875,7 @@ fn scram_keys_need_feature_level() {
         trust_domain: "c".into(),
         epoch: 1,
     };
-    let level = level::SCRAM_KEYS;
+    let level = 4;
     node.done([cluster.into(), op::SetFeatureLevel { level }.into()]);
     node.done([keyed]);
 }
@@ -922,7 +922,7 @@ fn rolling_out() -> Node {
     };
     node.done([cluster.into(), api("echo", &["p"])]);
     node.rejected([candidate(1)], code::FEATURE_LEVEL);
-    let level = level::ROLLOUTS;
+    let level = 5;
     node.done([op::SetFeatureLevel { level }.into()]);
     node.rejected([candidate(1)], code::INVALID);
     let waves = op::PutWaves {

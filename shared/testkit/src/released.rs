@@ -16,7 +16,7 @@ use crate::install::run_script;
 const FIRST: &str = "1a46b3e7";
 const SECOND: &str = "975d98d7";
 /// The commit of the latest release.
-pub const LATEST: &str = "b397792f";
+pub const LATEST: &str = "7cea6187";
 /// Set at a release, to add the current interfaces to the lists.
 const RECORD_VARIABLE: &str = "RECORD_RELEASE";
 
@@ -25,7 +25,7 @@ const RECORD_VARIABLE: &str = "RECORD_RELEASE";
 /// # Errors
 /// Fails with the released lines that are missing.
 pub fn check(name: &str, current: impl IntoIterator<Item = String>) -> anyhow::Result<()> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("released/{name}.txt"));
+    let path = list_path(name);
     let released = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     let current: BTreeSet<String> = current.into_iter().collect();
     let missing: Vec<&str> = released
@@ -43,6 +43,27 @@ pub fn check(name: &str, current: impl IntoIterator<Item = String>) -> anyhow::R
     }
     ensure!(!released.is_empty(), "{name}.txt is empty");
     Ok(())
+}
+
+/// As [`check`], and also fails with `remedy` if one of the `current` lines is not in the list.
+///
+/// # Errors
+/// Fails with the lines that differ.
+pub fn check_equal(name: &str, mut current: BTreeSet<String>, remedy: &str) -> anyhow::Result<()> {
+    check(name, current.iter().cloned())?;
+    for line in fs::read_to_string(list_path(name))?.lines() {
+        current.remove(line);
+    }
+    let added = Vec::from_iter(current).join("\n");
+    ensure!(
+        added.is_empty(),
+        "not released in {name}.txt; {remedy}:\n{added}"
+    );
+    Ok(())
+}
+
+fn list_path(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("released/{name}.txt"))
 }
 
 /// Describes a program's commands, flags, variables, defaults and allowed values. An alias counts as a name, so a

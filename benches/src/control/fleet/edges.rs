@@ -22,7 +22,7 @@ use tidegate_proto::{
     join::v1::{Credentials, JoinRequest, join_service_client::JoinServiceClient},
     sync::v1::Hello,
 };
-use tidegate_sync::limits::FEATURE_LEVEL;
+use tidegate_sync::limits::PROTOCOL_VERSION;
 use tokio::{
     sync::{mpsc, watch},
     task::JoinSet,
@@ -79,7 +79,7 @@ impl Fleet {
                 edge_id: name(number),
                 boot_id: "1".to_owned(),
                 environment: bundle.environment.clone(),
-                feature_level: FEATURE_LEVEL,
+                feature_level: PROTOCOL_VERSION,
                 answers: true,
                 ..Hello::default()
             };

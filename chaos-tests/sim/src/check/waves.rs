@@ -52,10 +52,9 @@ struct Stage {
 impl Stage {
     fn includes(&self, edge: &EdgeProfile) -> bool {
         let mut waves = self.release.waves.iter().zip(&self.ranks);
-        edge.follows_waves
-            && waves.any(|((region, _), highest)| {
-                ["", edge.region].contains(region) && rank(&edge.id) <= *highest
-            })
+        waves.any(|((region, _), highest)| {
+            ["", edge.region].contains(region) && rank(&edge.id) <= *highest
+        })
     }
 }
 
@@ -119,8 +118,7 @@ impl WaveModel {
             return self.violated("waves are published before the first one starts".to_owned());
         };
         let known = edges.iter().filter(|edge| {
-            edge.follows_waves
-                && edge.presence == Presence::Connected
+            edge.presence == Presence::Connected
                 && ["", edge.labels.region.as_str()].contains(region)
         });
         let known: BTreeSet<_> = known.map(|edge| rank(&edge.id)).collect();

@@ -29,7 +29,6 @@ impl Directory {
         *stream += 1;
         edge.edge_id.clone_from(&hello.edge_id);
         edge.region.clone_from(&hello.region);
-        edge.follows_waves = hello.follows_waves;
         edge.connected = true;
         edge.last_seen_ms = world.wall_clock_ms();
         Connection {

@@ -3,7 +3,10 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use bytes::Bytes;
-use tidegate_proto::{analytics::v1::Measures, report::v1::RolloutCounts};
+use tidegate_proto::{
+    analytics::v1::Measures,
+    report::v1::{OutcomeCounts, RolloutCounts},
+};
 use tidegate_sync::{
     edge::ObjectRejection,
     selection::{Selection, WaveSelector},
@@ -27,19 +30,17 @@ const REQUEST_INTERVAL_MS: u64 = 25;
 pub(crate) struct EdgeProfile {
     pub(crate) id: String,
     pub(crate) region: &'static str,
-    pub(crate) follows_waves: bool,
 }
 
 impl EdgeProfile {
-    /// Address of the edge that ignores waves, like one of an older release.
-    pub(crate) const OLDER: Address = EDGES + 5;
+    /// Address of the edge that becomes the relay in one fault.
+    pub(crate) const RELAY: Address = EDGES + 5;
 
     pub(crate) fn of(address: Address) -> Self {
         let index = usize::try_from(address - EDGES).unwrap_or_default();
         Self {
             id: format!("edge-{address}"),
             region: REGIONS[index % REGIONS.len()],
-            follows_waves: address != Self::OLDER,
         }
     }
 }
@@ -117,24 +118,23 @@ impl Serving {
         let (_, since_ms) = self.counting.filter(|(active, _)| active == waves)?;
         let requests = (now_ms - since_ms) / REQUEST_INTERVAL_MS;
         let is_failing = Behaviour::Failing.is_that_of(self.version.as_ref()?);
-        let measures = Some(Measures {
-            requests,
-            errors: if is_failing { requests } else { 0 },
-            ..Measures::default()
-        });
+        let failed = if is_failing { requests } else { 0 };
         Some(RolloutCounts {
-            measures,
+            measures: Some(Measures {
+                requests,
+                errors: failed,
+                ..Measures::default()
+            }),
+            outcomes: Some(OutcomeCounts {
+                requests,
+                failed,
+                ..OutcomeCounts::default()
+            }),
             ..RolloutCounts::default()
         })
     }
 
     fn select(&mut self, world: &World, view: &Arc<VerifiedView>) -> Selection {
-        if !self.profile.follows_waves {
-            return Selection {
-                view: Arc::clone(view),
-                rollouts: [].into(),
-            };
-        }
         let mut labels = EdgeLabels::new(&self.profile.id, self.profile.region, BTreeSet::new());
         if world.bug == Some(InjectedBug::IgnoredShares) {
             labels.rank = 0;

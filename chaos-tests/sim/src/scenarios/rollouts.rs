@@ -269,10 +269,8 @@ async fn edge_fault(world: &World) {
             heal(world);
         }
         _ => {
-            world.fault(format_args!(
-                "edge {edge} restarts, and the edge of the older release becomes the relay"
-            ));
-            world.follow_through(EdgeProfile::OLDER);
+            world.fault(format_args!("edge {edge} restarts, and the relay changes"));
+            world.follow_through(EdgeProfile::RELAY);
             world.restart_edge(edge);
         }
     }

@@ -9,17 +9,13 @@ use tidegate_model::{
     check_name,
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader, level,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, ReadError, StateReader,
 };
 
 /// Further entries of a definition are ignored.
 const PER_API_MAX: usize = 100;
 
-pub const CATEGORIES: Documents<'static> = Documents {
-    kind: CATEGORY.name(),
-    level: level::MEDIA,
-    is_global: false,
-};
+pub const CATEGORIES: Documents<'static> = Documents::new(CATEGORY.name());
 
 /// Returns the keys of the categories that the entries of a draft name. An entry that names none is as written.
 pub fn keys_of(

@@ -145,7 +145,7 @@ impl<'a> Members<'a> {
                 members::store(self.state, &mut write, &demoted)?;
             }
         }
-        let ownership = members::ownership(self.state, principal, &self.target, next)?;
+        let ownership = members::ownership(principal, &self.target, next)?;
         members::store(self.state, &mut write, &ownership)?;
         Ok(write)
     }

@@ -8,9 +8,7 @@ use tidegate_control_access::{Member, Principal, decode};
 use tidegate_control_admin_apis::assets::Assets;
 use tidegate_control_admin_apply::{apply, service::FileService};
 use tidegate_control_admin_core::{
-    AdminError, PreparedWrite, WriteCall, dry_run, lookup,
-    managers::{Manager, SPECIFICATIONS},
-    render, resource,
+    AdminError, PreparedWrite, WriteCall, dry_run, lookup, managers::Manager, render, resource,
 };
 use tidegate_control_admin_subscriptions::subscriptions::Desired;
 use tidegate_model::{Kind, Notice, NoticeCode, access::default_api_role};
@@ -57,7 +55,6 @@ impl Put {
         deployment: Deployment,
     ) -> Result<PreparedWrite, AdminError> {
         let (named, environment) = (&self.named, &self.named.environment);
-        resource::check_level(state, "the Automation API", SPECIFICATIONS.level)?;
         let (key, stored) = (self.files.keys.key(environment)?, named.find(state)?);
         let mut applied = Applied::default();
         if let Some(stored) = &stored {

@@ -166,9 +166,8 @@ pub(crate) fn prepare(
         }
         closed => {
             if let Some(Object::Subscription(closed)) = closed {
-                let kept =
-                    desired.inherit_expiries(after, environment, &summary, closed, expiries)?;
-                let retired = retire(after, environment, closed, &kept)?;
+                expiries.remember(&closed.value);
+                let retired = retire(after, environment, closed, &[])?;
                 dry_run::merge(after, write, retired)?;
             }
             let (id, created) = desired.create(after, environment, plan, is_provider)?;

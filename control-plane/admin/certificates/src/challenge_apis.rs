@@ -14,7 +14,7 @@ use tidegate_model::{
 };
 use tidegate_state::{
     ApiId, Collection as _, DocumentRecord, EnvironmentId, Op, StateReader,
-    derived::DerivedIndex as _, level, query,
+    derived::DerivedIndex as _,
 };
 
 use crate::{
@@ -114,7 +114,7 @@ impl<'a> ChallengeApis<'a> {
         record: &DocumentRecord,
     ) -> Result<BTreeSet<ApiId>, AdminError> {
         let (spec, owner, mut found) = (read_spec(record)?, Owner::of(record)?, BTreeSet::new());
-        if spec.acme().is_some() || query::feature_level(self.state)? < level::CERTIFICATE_CONTROL {
+        if spec.acme().is_some() {
             return Ok(found);
         }
         let index = RouteIndex::of(self.state, environment)?;

@@ -17,9 +17,7 @@ use tidegate_model::{
 use tidegate_state::{
     ApiId, Collection as _, EnvironmentId, Op, StateReader,
     derived::DerivedIndex as _,
-    level,
     op::{DeleteApi, Deploy, PutDocument},
-    query,
 };
 
 use crate::{
@@ -214,8 +212,7 @@ impl Check<'_> {
             None => None,
         };
         let own = object.map_or_else(Vec::new, |it| claims_of(&it.definition));
-        let can_fall_back =
-            spec.api.is_some() && query::feature_level(self.state)? >= level::CERTIFICATE_CONTROL;
+        let can_fall_back = spec.api.is_some();
         let index = RouteIndex::of(self.state, environment)?;
         let claims = index.deployed().flat_map(|(routes, _)| &routes.claims);
         for claim in claims.filter(|claim| spec.api.as_deref() != Some(&claim.api_id)) {

@@ -42,10 +42,6 @@ impl PlainHooks for Certificates {
         &CERTIFICATE
     }
 
-    fn level(&self) -> u32 {
-        CERTIFICATES.level
-    }
-
     fn keys(&self, document: &Value) -> Vec<String> {
         let hosts = Certificate::read(document)
             .map(|spec| spec.hosts)

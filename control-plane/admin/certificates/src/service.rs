@@ -9,14 +9,14 @@ use tidegate_control_access::Principal;
 use tidegate_control_acme::RevocationReason as AcmeReason;
 use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, WriteCall, audit_log::action_op,
-    audit_settings::AuditSettings, environment, lookup, resource::check_level,
+    audit_settings::AuditSettings, environment, lookup,
 };
 use tidegate_model::{Kind, access::Action, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
     RenewCertificateRequest, RenewCertificateResponse, RevocationReason, RevokeCertificateRequest,
     RevokeCertificateResponse, certificate_service_server,
 };
-use tidegate_state::{EnvironmentId, StateReader, audit::AuditEntry, level};
+use tidegate_state::{EnvironmentId, StateReader, audit::AuditEntry};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -151,11 +151,6 @@ impl CertificateAction {
             return Err(AdminError::not_found(CERTIFICATES.kind, &self.name));
         }
         owner.require(principal, environment, Action::Update)?;
-        check_level(
-            state,
-            "renewing or revoking a certificate",
-            level::CERTIFICATE_CONTROL,
-        )?;
         let stored = Stored::with_manifest(state, environment, &record)?;
         stored.require_acme()?;
         Ok(stored)

@@ -9,21 +9,14 @@ use tidegate_model::{
     },
 };
 use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, EnvironmentId, StateReader, level,
-    op::PublishCertificate, query,
+    Collection as _, DocumentRecord, Documents, EnvironmentId, StateReader, op::PublishCertificate,
+    query,
 };
 
 use crate::progress::{Progress, StoredAccount, digest};
 
-pub(crate) const CERTIFICATES: Documents<'static> = Documents {
-    kind: Kind::Certificate.name(),
-    level: level::CERTIFICATES,
-    is_global: false,
-};
-pub(crate) const PROGRESS: Documents<'static> = Documents {
-    kind: Kind::CertificateStatus.name(),
-    ..CERTIFICATES
-};
+pub(crate) const CERTIFICATES: Documents<'static> = Documents::new(Kind::Certificate.name());
+pub(crate) const PROGRESS: Documents<'static> = Documents::new(Kind::CertificateStatus.name());
 
 /// Identifies a certificate in the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

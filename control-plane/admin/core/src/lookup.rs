@@ -11,7 +11,7 @@ use tidegate_state::{
     Documents, EnvironmentId, EnvironmentRecord, PlanId, Resource, ResourceKind, StateReader,
     SubscriptionId, SubscriptionRecord,
     derived::{DerivedIndex, InvertedIndex, Source},
-    level, query,
+    query,
 };
 
 use super::AdminError;
@@ -222,10 +222,10 @@ pub fn in_collection<C: Collection>(
 
 /// Returns the documents of a kind, for reading.
 pub fn documents(kind: Kind) -> Documents<'static> {
-    Documents {
-        kind: kind.name(),
-        level: level::DOCUMENTS,
-        is_global: kind.declaration().storage == Storage::GlobalDocument,
+    if kind.declaration().storage == Storage::GlobalDocument {
+        Documents::global(kind.name())
+    } else {
+        Documents::new(kind.name())
     }
 }
 

@@ -6,17 +6,13 @@ use strum::{Display, EnumString};
 use tidegate_control_access::{GROUPS, decode};
 use tidegate_model::{Kind, document::managed_by};
 use tidegate_state::{
-    ApiId, AssetKind, Collection as _, Documents, EnvironmentId, StateReader, level, query,
+    ApiId, AssetKind, Collection as _, Documents, EnvironmentId, StateReader, query,
 };
 
 use crate::AdminError;
 
 /// The last specification of each object, as [`SpecificationRecord`].
-pub const SPECIFICATIONS: Documents<'static> = Documents {
-    kind: Kind::Specification.name(),
-    level: level::AUTOMATION,
-    is_global: false,
-};
+pub const SPECIFICATIONS: Documents<'static> = Documents::new(Kind::Specification.name());
 
 /// A client of the Automation API, by its name in `managedBy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Display, EnumString, Serialize, Deserialize)]
@@ -61,16 +57,9 @@ pub fn name_of(
         Kind::UserGroup => GROUPS
             .get(state, EnvironmentId::NONE, id)?
             .map(|group| group.value.document),
-        Kind::Gateway | Kind::Route => {
-            let documents = Documents {
-                kind: kind.name(),
-                level: level::GATEWAYS,
-                is_global: false,
-            };
-            documents
-                .get(state, environment, id)?
-                .map(|stored| stored.value.document)
-        }
+        Kind::Gateway | Kind::Route => Documents::new(kind.name())
+            .get(state, environment, id)?
+            .map(|stored| stored.value.document),
         // Applications and subscriptions have no document that could name their manager.
         _ => {
             let stored = SPECIFICATIONS.get(state, environment, &specification_id(kind, id))?;

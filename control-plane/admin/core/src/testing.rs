@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tidegate_control_access::{Member, Membership, Principal, Target, USERS, encode};
 use tidegate_state::{
     ApiId, ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, MemoryState, Op,
-    Reply, Txn, UserId, level,
+    Reply, Txn, UserId,
     op::{PutApi, PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
@@ -32,9 +32,7 @@ impl Default for Cluster {
             trust_domain: "domain".to_owned(),
             epoch: 1,
         });
-        cluster.write(SetFeatureLevel {
-            level: level::SUPPORTED,
-        });
+        cluster.write(SetFeatureLevel::SUPPORTED);
         cluster.write(PutEnvironment {
             id: ENV.clone(),
             api_key_pepper: vec![7; 32].into(),

@@ -17,7 +17,7 @@ use tidegate_model::{
     gateway::{GATEWAY, Gateway, ROUTE, Route, check_resource_name},
 };
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{Collection as _, DocumentRecord, ReadError, StateReader, level};
+use tidegate_state::{Collection as _, DocumentRecord, ReadError, StateReader};
 
 use crate::{
     keys, notices, rights,
@@ -39,10 +39,6 @@ impl PlainHooks for RoutingKind {
             Self::Gateway => &GATEWAY,
             Self::Route => &ROUTE,
         }
-    }
-
-    fn level(&self) -> u32 {
-        level::GATEWAYS
     }
 
     /// `resolve` checks the name, because that needs the tag.

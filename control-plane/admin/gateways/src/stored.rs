@@ -5,21 +5,13 @@ use serde::{Serialize, de::DeserializeOwned};
 use tidegate_control_access::encode;
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::Kind;
-use tidegate_state::{Documents, EnvironmentId, StateReader, level, op::PublishRouting, query};
+use tidegate_state::{Documents, EnvironmentId, StateReader, op::PublishRouting, query};
 
-pub(crate) const GATEWAYS: Documents<'static> = documents(Kind::Gateway);
-pub(crate) const ROUTES: Documents<'static> = documents(Kind::Route);
+pub(crate) const GATEWAYS: Documents<'static> = Documents::new(Kind::Gateway.name());
+pub(crate) const ROUTES: Documents<'static> = Documents::new(Kind::Route.name());
 /// A document for each tag has its last sequence number. Every write of a route rewrites it, so that two such writes conflict.
 /// A document with the ID of a route has that route's binding, or what remains of it after the route's deletion.
-pub(crate) const ROUTE_LOCKS: Documents<'static> = documents(Kind::RouteLock);
-
-const fn documents(kind: Kind) -> Documents<'static> {
-    Documents {
-        kind: kind.name(),
-        level: level::GATEWAYS,
-        is_global: false,
-    }
-}
+pub(crate) const ROUTE_LOCKS: Documents<'static> = Documents::new(Kind::RouteLock.name());
 
 /// Returns the tag of the gateway or route with this ID. A tag is a DNS label, so it has no dot.
 pub(crate) fn tag_of(id: &str) -> &str {

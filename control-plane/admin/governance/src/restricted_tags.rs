@@ -5,13 +5,12 @@ use std::collections::BTreeSet;
 use tidegate_control_access::{AccessError, ENVIRONMENTS, Member, Target, decode};
 use tidegate_control_admin_core::{
     AdminError, PendingWrite, WriteRule, environment_settings::EnvironmentSettings,
-    resource::check_level,
 };
 use tidegate_model::{
     access::{Action, Permission, restricted_tags},
     tags::fold,
 };
-use tidegate_state::{DocumentRecord, EnvironmentId, Op, level, op::PutApi, query};
+use tidegate_state::{DocumentRecord, EnvironmentId, Op, op::PutApi, query};
 
 /// The write rule that lets only its groups add a restricted tag to an API, or remove it.
 pub struct TagRestrictions;
@@ -64,7 +63,6 @@ fn check_settings(write: &PendingWrite<'_>, record: &DocumentRecord) -> Result<(
     {
         return Ok(());
     }
-    check_level(write.state, "a restricted tag", level::RESTRICTED_TAGS)?;
     // Its creator has no role in a new environment yet.
     if query::environment(write.state, &id)?.is_some() {
         write.principal.require(

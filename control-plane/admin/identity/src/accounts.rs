@@ -1,9 +1,7 @@
 //! Prepares the writes that create, change and delete users.
 
 use tidegate_control_access::{EndedLink, MEMBERSHIPS, Member, Membership, PASSWORDS, USERS, User};
-use tidegate_control_admin_core::{
-    AdminError, PreparedWrite, bounded_name, lookup, resource::check_level,
-};
+use tidegate_control_admin_core::{AdminError, PreparedWrite, bounded_name, lookup};
 use tidegate_model::{
     ErrorCode, Violation,
     access::{AccountLink, MEMBER_NAME_BYTES_MAX, check_access_name},
@@ -12,7 +10,7 @@ use tidegate_model::{
 use tidegate_proto::admin::{v1 as proto, v1::UpdateUserRequest};
 use tidegate_state::{
     Collection as _, DocumentRecord, EnvironmentId, Op, Resource, StateReader, TokenRecord, UserId,
-    level, op::DeleteToken, query,
+    op::DeleteToken, query,
 };
 
 use crate::members;
@@ -52,17 +50,12 @@ pub(crate) fn find(state: &dyn StateReader, name: &str) -> Result<Resource<User>
 }
 
 /// Returns a write that stores a user who is at `revision`; 0 for a new one.
-pub(crate) fn put(
-    state: &dyn StateReader,
-    user: &User,
-    revision: u64,
-) -> Result<PreparedWrite, AdminError> {
-    check_level(state, "a user", level::USERS)?;
-    Ok(PreparedWrite {
+pub(crate) fn put(user: &User, revision: u64) -> PreparedWrite {
+    PreparedWrite {
         preconditions: vec![USERS.precondition(EnvironmentId::NONE, &user.name, revision)],
         ops: vec![USERS.put_op(EnvironmentId::NONE, user.record())],
         ..PreparedWrite::default()
-    })
+    }
 }
 
 pub(super) fn create(
@@ -77,7 +70,7 @@ pub(super) fn create(
         });
     }
     check_link(state, user)?;
-    let mut write = put(state, user, 0)?;
+    let mut write = put(user, 0);
     write
         .ops
         .extend(password_hash.map(|hash| put_password(&user.name, hash)));
@@ -124,7 +117,7 @@ pub(super) fn replace(
         // The account's tokens and password keep working.
         user.ended_link = Some(EndedLink::of(state, &stored.value)?);
     }
-    let mut write = put(state, user, stored.revision)?;
+    let mut write = put(user, stored.revision);
     write.ops.extend(delete_tokens(state, &user.name, |token| {
         (user.disabled || is_unbound) && token.is_session
     })?);
@@ -151,7 +144,6 @@ fn check_link(state: &dyn StateReader, user: &User) -> Result<(), AdminError> {
     let Some(link) = &user.link else {
         return Ok(());
     };
-    check_level(state, "a linked account", level::OWNERSHIP)?;
     bounded_name("link.claim", &link.claim, 1, LINK_CHARS_MAX)?;
     bounded_name("link.value", &link.value, 1, LINK_CHARS_MAX)?;
     match User::linked_to(state, link)?.filter(|other| other.value.name != user.name) {
@@ -177,7 +169,7 @@ pub(super) fn set_password(
 ) -> Result<PreparedWrite, AdminError> {
     let user = find(state, name)?;
     // A concurrent login writes the user too, so its session is either ended here or never starts.
-    let mut write = put(state, &user.value, user.revision)?;
+    let mut write = put(&user.value, user.revision);
     write.ops.push(put_password(name, hash));
     write.ops.extend(delete_tokens(state, name, |token| {
         token.is_session && token.id != kept_token

@@ -10,7 +10,7 @@ use tidegate_model::{ErrorCode, Kind};
 use tidegate_proto::admin::v1::MigrationSource;
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Page, Resource, ResourceKind,
-    StateReader, key::resource, level,
+    StateReader, key::resource,
 };
 
 use crate::objects::{self, Object};
@@ -19,11 +19,7 @@ use crate::objects::{self, Object};
 pub(crate) const ID_CHARS_MAX: usize = 256;
 
 /// They are global, because users and roles are.
-const RECORDS: Documents<'static> = Documents {
-    kind: Kind::MigrationRecord.name(),
-    level: level::MIGRATION,
-    is_global: true,
-};
+const RECORDS: Documents<'static> = Documents::global(Kind::MigrationRecord.name());
 
 /// An environment of Gravitee, in lower case.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]

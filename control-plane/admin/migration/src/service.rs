@@ -5,7 +5,6 @@ use std::sync::Arc;
 use tidegate_control_admin_apply::service::FileService;
 use tidegate_control_admin_core::{
     AdminError, Call, Committed, Store, WriteCall, bounded, environment, lookup, paging::Page,
-    resource,
 };
 use tidegate_control_admin_subscriptions::subscriptions::propagate_remaining;
 use tidegate_migration_item::{Item, ItemKey, ItemKind};
@@ -14,7 +13,7 @@ use tidegate_proto::admin::v1::{
     MigrateItemRequest, MigrateItemResponse, MigratedObject, migrate_item_request::Action,
     migration_service_server,
 };
-use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader, level};
+use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader};
 use tonic::{Request, Response, Status};
 
 use crate::{
@@ -94,9 +93,8 @@ fn importer(kind: ItemKind) -> &'static dyn Importer {
     }
 }
 
-/// Returns the environment of a request, if it can take a migration.
+/// Returns the environment of a request, if it exists.
 fn target(state: &dyn StateReader, requested: &str) -> Result<EnvironmentId, AdminError> {
-    resource::check_level(state, "a migration", level::MIGRATION)?;
     Ok(lookup::environment(state, &environment(requested)?)?
         .value
         .id)

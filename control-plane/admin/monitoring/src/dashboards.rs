@@ -1,6 +1,5 @@
 //! The hooks of the kind `Dashboard`. A dashboard holds only queries, which run with the rights of its viewer.
 
-use tidegate_control_access::decode;
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
     authorization::KindRules,
@@ -10,11 +9,8 @@ use tidegate_control_admin_core::{
         plain::{Plain, PlainHooks},
     },
 };
-use tidegate_model::{
-    dashboard::{DASHBOARD, Dashboard},
-    document::PlainKind,
-};
-use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
+use tidegate_model::{dashboard::DASHBOARD, document::PlainKind};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
 
 /// Dashboards per environment.
 const DASHBOARDS_MAX: usize = 200;
@@ -28,22 +24,14 @@ impl PlainHooks for Dashboards {
         &DASHBOARD
     }
 
-    fn level(&self) -> u32 {
-        level::ALERTS
-    }
-
     fn on_put(
         &self,
         state: &dyn StateReader,
         _decision: &mut PreparedWrite,
         environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
-        record: &DocumentRecord,
+        _record: &DocumentRecord,
     ) -> Result<(), AdminError> {
-        if Dashboard::read(&decode(record)?).is_ok_and(|dashboard| dashboard.uses_regions()) {
-            resource::check_level(state, "a dashboard with regions", level::MONITORING)?;
-        }
-
         if before.is_some() {
             return Ok(());
         }

@@ -9,8 +9,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::{Kind, Notice, NoticeCode};
 use tidegate_state::{
-    ApiId, Applications, Collection as _, DocumentRecord, EnvironmentId, Op, StateReader, level,
-    op::PutDocument, query,
+    ApiId, Applications, Collection as _, DocumentRecord, EnvironmentId, Op, StateReader, query,
 };
 
 /// The write rule that replaces old names in filters, so that a later holder of such a name is not selected.
@@ -104,11 +103,6 @@ fn follow(
         |after| documents.list(write.state, environment, after, query::PAGE_MAX),
         |stored| all.push(stored),
     )?;
-    let can_follow = query::feature_level(write.state)? >= level::KEPT_ACTORS;
-    let (code, outcome) = match can_follow {
-        true => (NoticeCode::ReferencesRenamed, "now have the new name"),
-        false => (NoticeCode::ReferencesStale, "no longer match it"),
-    };
     for stored in all {
         let mut document: Value = decode(&stored.value)?;
         let found = replace_names(&mut document, renames);
@@ -125,26 +119,23 @@ fn follow(
             continue;
         }
         for rename in found {
-            let message = format!("the {}s that named {:?} {outcome}", kind.name(), rename.old);
-            write
-                .notices
-                .add(rename.kind, &rename.id, Notice::new(code, "name", message));
+            let message = format!(
+                "the {}s that named {:?} now have the new name",
+                kind.name(),
+                rename.old
+            );
+            let notice = Notice::new(NoticeCode::ReferencesRenamed, "name", message);
+            write.notices.add(rename.kind, &rename.id, notice);
         }
-        if can_follow {
-            let unchanged = documents.precondition(environment, &stored.value.id, stored.revision);
-            write.prepared.preconditions.push(unchanged);
-            write.prepared.ops.push(Op::from(PutDocument {
-                environment: environment.to_owned(),
-                kind: documents.kind.to_owned(),
-                level: documents.level,
-                record: DocumentRecord {
-                    document: encode(&document).into(),
-                    ..stored.value
-                },
-                // A notifier is suspended when its actor loses access, so that must remain its author.
-                keeps_actor: true,
-            }));
-        }
+        let unchanged = documents.precondition(environment, &stored.value.id, stored.revision);
+        write.prepared.preconditions.push(unchanged);
+        let record = DocumentRecord {
+            document: encode(&document).into(),
+            ..stored.value
+        };
+        // A notifier is suspended when its actor loses access, so that must remain its author.
+        let op = documents.put_op_keeping_actor(environment, record);
+        write.prepared.ops.push(op);
     }
     Ok(())
 }

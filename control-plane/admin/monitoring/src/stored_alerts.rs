@@ -9,30 +9,18 @@ use tidegate_model::{
 };
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader, Table,
-    level,
 };
 
 use crate::alert_rights;
 
 const PAGE: usize = 100;
 
-const fn documents(kind: &'static str) -> Documents<'static> {
-    Documents {
-        kind,
-        level: level::ALERTS,
-        is_global: false,
-    }
-}
-
-pub const ALERTS: Documents<'static> = documents(ALERT.name());
-pub(super) const STATUSES: Documents<'static> = documents(Kind::AlertStatus.name());
+pub const ALERTS: Documents<'static> = Documents::new(ALERT.name());
+pub(super) const STATUSES: Documents<'static> = Documents::new(Kind::AlertStatus.name());
 /// Separate from the status, which changes more often.
-pub(super) const HISTORIES: Documents<'static> = documents(Kind::AlertHistory.name());
+pub(super) const HISTORIES: Documents<'static> = Documents::new(Kind::AlertHistory.name());
 /// Separate from the alert, so that applying its manifest does not end a mute.
-pub(super) const MUTES: Documents<'static> = Documents {
-    level: level::MONITORING,
-    ..documents("alert-mute")
-};
+pub(super) const MUTES: Documents<'static> = Documents::new("alert-mute");
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -31,10 +31,6 @@ impl PlainHooks for Categories {
         &CATEGORY
     }
 
-    fn level(&self) -> u32 {
-        CATEGORIES.level
-    }
-
     fn is_found_by_key(&self) -> bool {
         true
     }

@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
     authorization::{Check, DocumentChange, KindRules},
     portal_settings,
-    resource::{Request, check_level, plain::PlainHooks},
+    resource::{Request, plain::PlainHooks},
 };
 use tidegate_model::{
     Violation,
@@ -14,7 +14,7 @@ use tidegate_model::{
     document::PlainKind,
     portal::{Gateway, PORTAL, PORTAL_NAME, Portal, Registration},
 };
-use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
 
 use crate::media;
 
@@ -43,10 +43,6 @@ impl KindRules for Portals {
 impl PlainHooks for Portals {
     fn definition(&self) -> &'static PlainKind {
         &PORTAL
-    }
-
-    fn level(&self) -> u32 {
-        level::DOCUMENTS
     }
 
     fn id_of(&self, name: &str) -> Result<Option<String>, Violation> {
@@ -80,13 +76,6 @@ impl PlainHooks for Portals {
         canonical: &mut Value,
     ) -> Result<(), AdminError> {
         let portal = Portal::read(canonical).map_err(AdminError::Invalid)?;
-        if canonical
-            .get("url")
-            .or(canonical.get("registration"))
-            .is_some()
-        {
-            check_level(request.state, "registration", level::REGISTRATION)?;
-        }
         if let Some(logo) = portal.logo {
             media::require_image(request.state, request.environment, "logo", &logo)?;
         }

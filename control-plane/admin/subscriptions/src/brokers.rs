@@ -12,7 +12,7 @@ use tidegate_model::{
     outline::{EndpointGroup, Outline},
 };
 use tidegate_proto::sync::v1::{BrokerAsk, answer, ask, broker_ask};
-use tidegate_state::{ApiId, EnvironmentId, StateReader, level, query};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 use tidegate_sync::limits::POSITION_BYTES_MAX;
 use tokio::time::{Instant, timeout_at};
 
@@ -119,9 +119,6 @@ pub(crate) async fn end_position(
         let Some(name) = find_api(state, &environment)? else {
             return Ok(None);
         };
-        if query::feature_level(state)? < level::WEBHOOK_POSITIONS {
-            return Ok(None);
-        }
         BrokerApi::read(
             state,
             &environment,

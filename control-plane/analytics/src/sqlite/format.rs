@@ -3,9 +3,8 @@
 use rusqlite::Connection;
 use tidegate_wire::analytics::measures::SUM_NAMES;
 
-/// The `user_version` of a file. A file is created in the first, and upgraded when it is next written once the feature level
-/// of the cluster rules out a downgrade.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+/// The `user_version` of a file. A file is created in the first, and upgraded when it is next written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Format {
     V1 = 1,
     /// Adds regions, trace IDs, the outcomes besides errors, and the states of messages.
@@ -26,21 +25,19 @@ impl Format {
         }
     }
 
-    /// Runs `upgrade` on a file of the first format if `self` is the second, and returns the format that the file has then.
-    pub(super) fn apply(
-        self,
+    /// Runs the statements of `upgrade` on a file of the first format.
+    pub(super) fn upgrade(
         connection: &Connection,
         upgrade: impl FnOnce() -> String,
-    ) -> rusqlite::Result<Self> {
-        let found = Self::of(connection)?.unwrap_or(Self::V1);
-        if found < self {
-            connection.execute_batch(&format!(
-                "BEGIN; {}; PRAGMA user_version = {}; COMMIT",
-                upgrade(),
-                self as i64
-            ))?;
+    ) -> rusqlite::Result<()> {
+        if Self::of(connection)? == Some(Self::V2) {
+            return Ok(());
         }
-        Ok(found.max(self))
+        connection.execute_batch(&format!(
+            "BEGIN; {}; PRAGMA user_version = {}; COMMIT",
+            upgrade(),
+            Self::V2 as i64
+        ))
     }
 
     /// Returns the sums that every table of rollups has.

@@ -108,13 +108,8 @@ pub(super) fn extent(connection: &Connection) -> rusqlite::Result<(u64, u64, u64
     })
 }
 
-pub(super) fn insert(
-    connection: &Connection,
-    format: Format,
-    records: Vec<LogRecord>,
-) -> rusqlite::Result<()> {
-    let values =
-        sql::placeholders(NUMBERS.len() + TEXTS.len() + if format == Format::V1 { 1 } else { 3 });
+pub(super) fn insert(connection: &Connection, records: Vec<LogRecord>) -> rusqlite::Result<()> {
+    let values = sql::placeholders(NUMBERS.len() + TEXTS.len() + 3);
     let mut insert =
         connection.prepare_cached(&format!("INSERT INTO records VALUES ({values})"))?;
     for mut record in records {
@@ -127,13 +122,10 @@ pub(super) fn insert(
             record.failed.into(),
         ];
         let texts = TEXTS.map(|(_, field)| take(field(&mut record)).into());
-        let newer = (format == Format::V2)
-            .then(|| [record.region.clone().into(), record.trace_id.clone().into()]);
+        let newer = [record.region.clone().into(), record.trace_id.clone().into()];
         let values = numbers.map(sql::number).into_iter().chain(texts);
         insert.execute(params_from_iter(
-            values
-                .chain([record.encode_to_vec().into()])
-                .chain(newer.into_iter().flatten()),
+            values.chain([record.encode_to_vec().into()]).chain(newer),
         ))?;
     }
     Ok(())

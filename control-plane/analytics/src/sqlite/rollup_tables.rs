@@ -39,9 +39,8 @@ impl Columns {
     pub(super) const ALL: [Self; 3] = [Self::Plain, Self::Llm, Self::Kafka];
 
     /// Returns those of the tables that a row is added to.
-    pub(super) fn of(row: &Measures, format: Format) -> impl Iterator<Item = Self> {
-        let has_llm_usage = format == Format::V2 && measures::has_llm_usage(row);
-        let first = if has_llm_usage {
+    pub(super) fn of(row: &Measures) -> impl Iterator<Item = Self> {
+        let first = if measures::has_llm_usage(row) {
             Self::Llm
         } else {
             Self::Plain

@@ -20,11 +20,11 @@ use crate::{
 };
 
 /// Returns the statement that adds a row to `table`.
-fn upsert(table: RollupTable, format: Format) -> String {
+fn upsert(table: RollupTable) -> String {
     // An overflow would turn a column into a float.
     let sums = Vec::from_iter(
         table
-            .sums(format)
+            .sums(Format::V2)
             .iter()
             .map(|sum| format!("{sum} = min({sum} + excluded.{sum}, {})", 1_i64 << 61)),
     );
@@ -32,7 +32,7 @@ fn upsert(table: RollupTable, format: Format) -> String {
         "INSERT INTO {} VALUES ({}) ON CONFLICT DO UPDATE SET {},
          histogram = add_histograms(histogram, excluded.histogram)",
         table.name(),
-        sql::placeholders(table.key_columns(format).len() + sums.len() + 1),
+        sql::placeholders(table.key_columns(Format::V2).len() + sums.len() + 1),
         sums.join(", ")
     )
 }
@@ -76,10 +76,9 @@ pub(super) fn open(path: &Path, file: RollupFile) -> rusqlite::Result<Connection
 pub(super) fn write(
     connection: &mut Connection,
     file: RollupFile,
-    format: Format,
     batches: &[Rows],
 ) -> rusqlite::Result<()> {
-    let format = format.apply(connection, || {
+    Format::upgrade(connection, || {
         Vec::from_iter(RollupTable::all(file).map(upgrade)).join("; ")
     })?;
     let transaction = connection.transaction()?;
@@ -89,11 +88,10 @@ pub(super) fn write(
         if !batches::insert(&transaction, &batch.id)? {
             continue;
         }
-        let region = (format == Format::V2).then_some(&batch.region);
         let rows = batch.rollups.iter();
         for (row, added) in rows.filter(|(row, _)| day.contains(&row.time_ms)) {
             let resolution_ms = schema::resolution_ms(row.table);
-            let targets = Columns::of(added, format).flat_map(|columns| {
+            let targets = Columns::of(added).flat_map(|columns| {
                 RollupTable::of(row.table, file).map(move |table| table.with(columns))
             });
             for table in targets {
@@ -107,7 +105,7 @@ pub(super) fn write(
                         &row.api_id,
                         &row.values,
                         status,
-                        region,
+                        &batch.region,
                     );
                     measures::add(sums.entry(key).or_default(), added);
                 }
@@ -115,22 +113,19 @@ pub(super) fn write(
         }
     }
     for (table, sums) in tables {
-        // The first format has no lazy tables, and APIs that need them cannot be deployed while that is in use.
-        match (table.is_lazy(), format) {
-            (true, Format::V1) => continue,
-            (true, Format::V2) => transaction.execute_batch(&create(table, format))?,
-            _ => {}
+        if table.is_lazy() {
+            transaction.execute_batch(&create(table, Format::V2))?;
         }
-        let mut upsert = transaction.prepare_cached(&upsert(table, format))?;
+        let mut upsert = transaction.prepare_cached(&upsert(table))?;
         for ((times, environment, api_id, dimensions, status, region), total) in sums {
             let (times, blob) = (times.map(sql::number), histogram::encode(&total));
             let numbers = measures::sums(&total).map(sql::number);
             let mut values: Vec<&dyn ToSql> = vec![&times[0], &times[1], environment, api_id];
             values.extend(dimensions.iter().map(|value| value as &dyn ToSql));
             values.extend(status.iter().map(|value| value as &dyn ToSql));
-            values.extend(region.iter().map(|value| value as &dyn ToSql));
+            values.push(region);
             values.extend(
-                numbers[table.positions(format)]
+                numbers[table.positions(Format::V2)]
                     .iter()
                     .map(|value| value as &dyn ToSql),
             );

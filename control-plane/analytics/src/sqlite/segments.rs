@@ -117,14 +117,11 @@ impl Segments {
     pub(super) fn append(
         &self,
         open: &mut OpenSegment,
-        format: Format,
         batches: &mut [Rows],
     ) -> Result<(), StoreError> {
         let path = self.path(open.number);
         let failed = |error: rusqlite::Error| StoreError::in_file(&path, &error);
-        let format = format
-            .apply(&open.connection, records::upgrade)
-            .map_err(failed)?;
+        Format::upgrade(&open.connection, records::upgrade).map_err(failed)?;
         let transaction = open.connection.transaction().map_err(failed)?;
         for batch in batches {
             let times = || batch.records.iter().map(|record| record.time_ms);
@@ -143,7 +140,7 @@ impl Segments {
                         stored_ms,
                     },
                 );
-                records::insert(&transaction, format, std::mem::take(&mut batch.records))
+                records::insert(&transaction, std::mem::take(&mut batch.records))
                     .map_err(failed)?;
             }
         }

@@ -9,7 +9,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{
         Arc,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicU64, Ordering},
         mpsc::{SyncSender, sync_channel},
     },
     time::Instant,
@@ -38,10 +38,6 @@ const JOBS_MAX: usize = 4096;
 
 /// The embedded store. Its writer ends when it is dropped.
 pub struct Sqlite {
-    /// It may hold the node's state, which the writer's thread must not close while the process exits.
-    may_upgrade: Box<dyn Fn() -> bool + Send + Sync>,
-    /// Its last result, for the writer.
-    is_upgraded: Arc<AtomicBool>,
     status: watch::Sender<StoreStatus>,
     folder: PathBuf,
     retention: Retention,
@@ -71,18 +67,7 @@ impl Sqlite {
             started: OnceCell::new(),
             queries: FairQueue::new(SharedResource::AnalyticsQueries, QUERIES),
             bytes: Arc::default(),
-            may_upgrade: Box::new(|| true),
-            is_upgraded: Arc::default(),
             status: watch::Sender::default(),
-        }
-    }
-
-    /// Keeps the files readable for the previous release, without regions, trace IDs and outcomes, until `may_upgrade` holds.
-    #[must_use]
-    pub fn upgrading_when(self, may_upgrade: impl Fn() -> bool + Send + Sync + 'static) -> Self {
-        Self {
-            may_upgrade: Box::new(may_upgrade),
-            ..self
         }
     }
 
@@ -106,7 +91,6 @@ impl Sqlite {
             });
             let segments = Arc::new(segments.await??);
             let writer = Writer {
-                is_upgraded: Arc::clone(&self.is_upgraded),
                 status: self.status.clone(),
                 folder: self.folder.clone(),
                 retention: self.retention,
@@ -155,8 +139,6 @@ impl Store for Sqlite {
     async fn write(&self, batch: EdgeBatch) -> Result<(), StoreError> {
         let (_, jobs) = self.start().await?;
         let rows = Rows::off_thread(batch, self.retention).await?;
-        self.is_upgraded
-            .fetch_or((self.may_upgrade)(), Ordering::Relaxed);
         let (reply, result) = oneshot::channel();
         jobs.try_send((rows, reply)).map_err(|_full| overloaded())?;
         result

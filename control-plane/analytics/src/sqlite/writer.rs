@@ -5,7 +5,7 @@ use std::{
     path::PathBuf,
     sync::{
         Arc,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicU64, Ordering},
         mpsc::{Receiver, RecvTimeoutError},
     },
     time::{Duration, Instant},
@@ -18,7 +18,6 @@ use tokio::sync::{oneshot, watch};
 
 use super::{
     connection, evictions,
-    format::Format,
     rollup_files::{self, RollupFile},
     rollup_writes,
     segments::{OpenSegment, Segments},
@@ -45,8 +44,6 @@ enum Unit {
 }
 
 pub(super) struct Writer {
-    /// Whether files may get the newest format.
-    pub is_upgraded: Arc<AtomicBool>,
     pub status: watch::Sender<StoreStatus>,
     pub folder: PathBuf,
     pub retention: Retention,
@@ -102,15 +99,10 @@ impl Writer {
 
     /// A file whose write fails is closed, so that it is created again once it is deleted.
     fn write(&mut self, batches: &mut [Rows]) -> Result<(), StoreError> {
-        let format = if self.is_upgraded.load(Ordering::Relaxed) {
-            Format::V2
-        } else {
-            Format::V1
-        };
         if batches.iter().any(|batch| !batch.records.is_empty()) {
             let open = self.open_segment.take();
             let mut open = open.map_or_else(|| self.segments.open_last(), Ok)?;
-            self.segments.append(&mut open, format, batches)?;
+            self.segments.append(&mut open, batches)?;
             let bytes_max = SEGMENT_BYTES_MAX.min(self.retention.bytes_max / 8);
             self.open_segment = self.segments.close_if_full(open, bytes_max)?;
         }
@@ -127,7 +119,7 @@ impl Writer {
                     rollup_writes::open(&path, file).map(|new| place.insert(new))
                 }
             }
-            .and_then(|connection| rollup_writes::write(connection, file, format, batches));
+            .and_then(|connection| rollup_writes::write(connection, file, batches));
             // Besides the current day's, only the last written files stay open.
             let today = RollupFile::of_day(now_ms());
             self.open_rollups.retain(|open, _| {

@@ -8,6 +8,7 @@ use tidegate_proto::{
     analytics::v1::{Dimension, EdgeBatch},
 };
 use tidegate_telemetry::clock::now_ms;
+use tidegate_wire::analytics::measures::SUM_NAMES;
 
 use crate::{
     suite,
@@ -158,8 +159,33 @@ async fn damaged_file_is_named_and_new_records_go_to_another() {
     assert_eq!(counts(&store).await, (expected, expected));
 }
 
+/// Removes the columns that the second format has added.
+fn convert_to_first_format(path: &Path) {
+    let connection = rusqlite::Connection::open(path).unwrap();
+    let select = |query: &str| -> Vec<String> {
+        let mut statement = connection.prepare(query).unwrap();
+        let rows = statement.query_map([], |row| row.get(0)).unwrap();
+        rows.map(Result::unwrap).collect()
+    };
+    let added = [&["region", "trace_id"][..], &SUM_NAMES[10..]].concat();
+    for table in select("SELECT name FROM sqlite_schema WHERE type = 'table'") {
+        let mut columns = select(&format!("SELECT name FROM pragma_table_info('{table}')"));
+        if !columns.iter().any(|column| column == "region") {
+            continue;
+        }
+        columns.retain(|column| !added.contains(&column.as_str()));
+        let columns = columns.join(", ");
+        let statements = format!(
+            "CREATE TABLE converted AS SELECT {columns} FROM {table};
+             DROP TABLE {table}; ALTER TABLE converted RENAME TO {table}"
+        );
+        connection.execute_batch(&statements).unwrap();
+    }
+    connection.pragma_update(None, "user_version", 1).unwrap();
+}
+
 #[tokio::test]
-async fn files_keep_the_first_format_until_the_upgrade_and_lose_nothing_in_it() {
+async fn files_of_the_first_format_lose_nothing_in_their_upgrade() {
     let folder = tempfile::tempdir().unwrap();
     let formats = || {
         let format = |name: String| -> u32 {
@@ -174,11 +200,13 @@ async fn files_keep_the_first_format_until_the_upgrade_and_lose_nothing_in_it() 
     let mut batches = traffic::batches(&requests, 10);
     let later =
         Vec::from_iter(batches.extract_if(.., |one| one.batch.as_ref().unwrap().sequence % 2 == 0));
-    write(
-        &Sqlite::open(folder.path(), RETENTION, 0).upgrading_when(|| false),
-        &batches,
-    )
-    .await;
+    for edge_batch in &mut batches {
+        edge_batch.batch.as_mut().unwrap().region.clear();
+    }
+    write(&*open(folder.path(), RETENTION), &batches).await;
+    for name in files(folder.path(), "") {
+        convert_to_first_format(&folder.path().join(name));
+    }
     assert_eq!(formats(), Some(1));
 
     let store = open(folder.path(), RETENTION);

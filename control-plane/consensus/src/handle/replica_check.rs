@@ -48,10 +48,10 @@ pub(crate) async fn schedule(consensus: Consensus) {
 impl Consensus {
     /// Makes all nodes compare their states now, and returns the log index of the check.
     ///
-    /// Returns `None` if the cluster's feature level lacks this entry or the proposal failed.
+    /// Returns `None` if the proposal failed, or the cluster is below the minimum level, where a peer may not know the entry.
     pub async fn check_replicas(&self) -> Option<u64> {
         let level = query::feature_level(&self.state()).ok()?;
-        if level < level::NODE_RECORDS {
+        if level < level::MINIMUM {
             return None;
         }
         let txn = Txn {

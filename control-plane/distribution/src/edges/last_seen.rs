@@ -16,7 +16,7 @@ use tidegate_control_auth::{
     join::{GRACE_LIFETIMES, RenewalError},
 };
 use tidegate_state::{
-    IdentityRecord, Op, ReadError, Reply, Txn, level,
+    IdentityRecord, Op, ReadError, Reply, Txn,
     op::{ForgetIdentities, SeeIdentities},
     query,
 };
@@ -133,7 +133,8 @@ async fn run(
                     ids.push(id);
                 }
                 let ids = mem::take(&mut ids);
-                propose(&consensus, SeeIdentities { ids }).await
+                propose(&consensus, SeeIdentities { ids }).await;
+                Ok(())
             }
             _ = ticker.tick() => prune(&consensus, &edges, lifetime, &mut gone).await,
         };
@@ -178,7 +179,7 @@ async fn prune(
             ids: ids.to_vec(),
             unseen_since_ms,
         };
-        propose(consensus, op).await?;
+        propose(consensus, op).await;
     }
     Ok(())
 }
@@ -191,10 +192,7 @@ fn is_gone(identity: &IdentityRecord, since_ms: u64, connected: &BTreeSet<String
     is_unseen && !edge.is_some_and(|name| connected.contains(name) || identity.revoked_ms.is_some())
 }
 
-async fn propose(consensus: &Consensus, op: impl Into<Op>) -> Result<(), ReadError> {
-    if query::feature_level(&consensus.state())? < level::SEEN_IDENTITIES {
-        return Ok(());
-    }
+async fn propose(consensus: &Consensus, op: impl Into<Op>) {
     let txn = Txn {
         actor: "attendance".to_owned(),
         time_ms: now_ms(),
@@ -205,7 +203,6 @@ async fn propose(consensus: &Consensus, op: impl Into<Op>) -> Result<(), ReadErr
         Ok(Reply::Done { .. }) => {}
         outcome => tracing::debug!(?outcome, "cannot record last-seen update"),
     }
-    Ok(())
 }
 
 #[cfg(test)]

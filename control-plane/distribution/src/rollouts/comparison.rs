@@ -75,7 +75,7 @@ impl<'a> Comparison<'a> {
         old: &[&RolloutEdge],
     ) -> Self {
         let current = |counts: &RolloutCounts| {
-            api.map_or_else(|| current(counts), |api| counts.apis.get(api)?.outcomes)
+            api.map_or(counts.outcomes, |api| counts.apis.get(api)?.outcomes)
                 .map(|all| of_kind(all, kind))
         };
         let before = |counts: &RolloutCounts| {
@@ -287,18 +287,6 @@ fn of_kind(all: OutcomeCounts, kind: Option<KafkaRequest>) -> OutcomeCounts {
         abandoned: own.abandoned,
         ..OutcomeCounts::default()
     }
-}
-
-/// An edge before 0.2.0 counts only requests and failures.
-fn current(counts: &RolloutCounts) -> Option<OutcomeCounts> {
-    counts.outcomes.or_else(|| {
-        let measures = counts.measures.as_ref()?;
-        Some(OutcomeCounts {
-            requests: measures.requests,
-            failed: measures.errors,
-            ..OutcomeCounts::default()
-        })
-    })
 }
 
 /// The duration of the sum is 0 if an edge has not counted all classes.

@@ -17,8 +17,6 @@ const SAMPLED_MAX: usize = 100;
 pub struct RolloutEdge {
     pub id: String,
     pub labels: EdgeLabels,
-    /// False for an edge of an older release, which is in no wave.
-    pub follows_waves: bool,
     pub presence: Presence,
     /// Whether it has activated the view with the newest change of the rollout.
     pub is_current: bool,
@@ -75,7 +73,6 @@ impl RolloutEdge {
         Self {
             id: edge.edge_id.clone(),
             labels,
-            follows_waves: edge.follows_waves,
             presence,
             is_current: has_activated && status != ObjectStatus::Pending,
             rejection,
@@ -85,7 +82,7 @@ impl RolloutEdge {
 
     /// Returns the index of the first wave that it is in.
     pub fn wave(&self, waves: &Waves) -> Option<usize> {
-        self.labels.first_wave(waves).filter(|_| self.follows_waves)
+        self.labels.first_wave(waves)
     }
 
     /// Returns the sums and the histogram of its traffic.
@@ -95,7 +92,7 @@ impl RolloutEdge {
 
     /// Returns whether a wave can take it now.
     pub fn is_available(&self) -> bool {
-        self.follows_waves && self.presence == Presence::Connected
+        self.presence == Presence::Connected
     }
 }
 

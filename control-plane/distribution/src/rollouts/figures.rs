@@ -7,18 +7,13 @@ use tidegate_model::Kind;
 use tidegate_proto::analytics::v1::Measures;
 use tidegate_state::{
     Collection as _, Documents, EnvironmentId, Op, ReadError, RolloutSubject, StateReader, Table,
-    level,
 };
 use tidegate_wire::analytics::{kafka::KafkaRequest, measures};
 
 use super::{Rollout, RolloutEdge, record::owned_document};
 
 /// By `KIND/ID` of the subject, which owns them. They are apart from the rollout, whose revision is that of its end.
-const FIGURES: Documents<'static> = Documents {
-    kind: Kind::RolloutFigures.name(),
-    level: level::MONITORING,
-    is_global: false,
-};
+const FIGURES: Documents<'static> = Documents::new(Kind::RolloutFigures.name());
 
 /// The traffic since the start of the current wave.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -10,24 +10,16 @@ use tidegate_model::{
 use tidegate_proto::sync::v1::{Wave, Waves};
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Op, Precondition, ReadError,
-    ResourceKind, RolloutSubject, StateReader, Table, key, level,
+    ResourceKind, RolloutSubject, StateReader, Table, key,
 };
 
 use super::TenantWaves;
 
 /// The newest rollout of each API, by the ID of the API, which owns it.
-pub const ROLLOUTS: Documents<'static> = Documents {
-    kind: Kind::Rollout.name(),
-    level: level::ROLLOUTS,
-    is_global: false,
-};
+pub const ROLLOUTS: Documents<'static> = Documents::new(Kind::Rollout.name());
 
 /// The newest rollout of each asset, by `KIND/ID` of the asset, which owns it.
-pub const ASSET_ROLLOUTS: Documents<'static> = Documents {
-    kind: Kind::AssetRollout.name(),
-    level: level::ASSET_ROLLOUTS,
-    is_global: false,
-};
+pub const ASSET_ROLLOUTS: Documents<'static> = Documents::new(Kind::AssetRollout.name());
 
 /// Maximum characters of a reason. In any script they fit into the message of a deployment.
 const REASON_CHARS_MAX: usize = 1024;

@@ -36,7 +36,6 @@ impl Fleet {
                 tags: BTreeSet::new(),
                 tenant: String::new(),
             },
-            follows_waves: true,
             presence: Presence::Connected,
             is_current: true,
             rejection: None,
@@ -88,6 +87,11 @@ impl Fleet {
         }
         self.edges[edge].traffic = Some(RolloutCounts {
             measures: Some(traffic),
+            outcomes: Some(OutcomeCounts {
+                requests,
+                failed: errors,
+                ..OutcomeCounts::default()
+            }),
             ..RolloutCounts::default()
         });
     }
@@ -134,13 +138,13 @@ fn resuming_a_pause_by_a_user_does_not_shorten_the_soak_time() {
 }
 
 #[test]
-fn old_and_absent_edges_are_in_no_share() {
+fn absent_edges_are_in_no_share() {
     let mut fleet = Fleet::new(&json!({"waves": ["1%", "50%"], "soak": "1s"}), &[""; 6]);
-    fleet.edges[1].follows_waves = false;
+    fleet.edges[1].presence = Presence::Left;
     fleet.edges[2].presence = Presence::Left;
     fleet.run(2);
     assert_eq!(fleet.rollout.waves[1].rank_max, 3);
-    assert_eq!(fleet.members(), [0, 2, 3]);
+    assert_eq!(fleet.members(), [0, 1, 2, 3]);
 }
 
 #[test]

@@ -16,7 +16,7 @@ use tidegate_model::{
 };
 use tidegate_state::{
     DeploymentRecord, EnvironmentId, Precondition, ReadError, ResourceKind, StateReader, Txn,
-    level, op::PutFallback, query,
+    op::PutFallback, query,
 };
 use tidegate_sync::node::RejectedObject;
 use tidegate_telemetry::clock::now_ms;
@@ -46,9 +46,6 @@ pub(super) async fn publish(
     rejected: &RejectedObject,
 ) -> Result<bool, FallbackError> {
     let state = consensus.state();
-    if query::feature_level(&state)? < level::FALLBACKS {
-        return Ok(false);
-    }
     let Some(txn) = prepare(&state.snapshot(), environment, owner, rejected)? else {
         return Ok(true);
     };
@@ -140,22 +137,15 @@ fn of_api(
     let live_definition = DeployedObject::of_field(live.as_ref()).definition;
     let live_plans = Outline::of(live_definition).plans.iter();
     let live_ids: Vec<_> = live_plans.map(|plan| plan.get("id")).collect();
-    let stored: Value = parse_object(state, &deployment.object_hash)?;
-    let is_marked = edge_requirement::is_marked(&stored);
-    let mut object: ApiObject<Value> = serde_json::from_value(stored)?;
-    // A deployment of a stopped API has no mark of its own.
-    let needs_new_edge =
-        is_marked || (!object.started && live.as_ref().is_some_and(edge_requirement::is_marked));
+    let stored = object_bytes(state, &deployment.object_hash)?;
+    let mut object: ApiObject<Value> = serde_json::from_slice(&stored)?;
     // Edges use a fallback only while the live version is started.
     object.started = true;
     if let Some(Value::Array(plans)) = object.definition.get_mut("plans") {
         plans.retain(|plan| live_ids.contains(&plan.get("id")));
     }
-    if needs_new_edge {
-        let mut object = serde_json::to_value(&object)?;
-        edge_requirement::mark(&mut object);
-        return Ok(serde_json::to_vec(&object)?.into());
-    }
+    let mut object = serde_json::to_value(&object)?;
+    edge_requirement::mark(&mut object, edge_requirement::level(&stored));
     Ok(serde_json::to_vec(&object)?.into())
 }
 

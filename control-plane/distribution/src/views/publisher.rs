@@ -10,11 +10,11 @@ use futures::{StreamExt as _, stream};
 use tidegate_consensus::Consensus;
 use tidegate_control_auth::keys::SigningKeys;
 use tidegate_state::{
-    ClusterRecord, EnvironmentId, Precondition, Reply, Resource, ResourceKind, Txn, level,
+    ClusterRecord, EnvironmentId, Precondition, Reply, Resource, ResourceKind, Txn,
     op::{Op, PublishView},
     query,
 };
-use tidegate_sync::limits::FEATURE_LEVEL_WRITTEN;
+use tidegate_sync::limits::PROTOCOL_VERSION;
 use tidegate_telemetry::clock::now_ms;
 use tidegate_tracer::{Span, Tracer, count};
 use tidegate_view::{FORMAT, Manifest, SignedManifest, Signer};
@@ -24,6 +24,8 @@ use super::{coalesce::Coalescer, deployment_spans, store::Views, trees::Unpublis
 
 /// Timeout of one proposal, after which its outcome is unknown. The retry is idempotent.
 const PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The first version of the session key that no backup reveals.
+const SESSION_KEY_VERSION_MIN: u32 = 1;
 /// Maximum concurrent manifest proposals, which the log batches.
 const CONCURRENCY_MAX: usize = 32;
 /// Delay after a failed proposal.
@@ -109,7 +111,7 @@ impl Publisher {
         };
         // A later change fails the precondition on the cluster's record.
         let key_version = match query::secrets(&consensus.state()) {
-            Ok(secrets) => secrets.key_version.max(session_key_version(&cluster.value)),
+            Ok(secrets) => secrets.key_version.max(SESSION_KEY_VERSION_MIN),
             Err(error) => {
                 tracing::error!(%error, "cannot read the record of the secrets");
                 return false;
@@ -151,10 +153,6 @@ impl Publisher {
         };
         self.tracer.as_ref().and_then(start).unwrap_or_default()
     }
-}
-
-fn session_key_version(cluster: &ClusterRecord) -> u32 {
-    u32::from(cluster.feature_level >= level::SESSION_KEYS)
 }
 
 /// Returns false if the view must be retried.
@@ -206,7 +204,7 @@ async fn publish(
         objects: view.tree.len(),
         bytes: view.tree.bytes(),
         prev_root: view.previous_root,
-        min_edge_level: FEATURE_LEVEL_WRITTEN,
+        min_edge_level: PROTOCOL_VERSION,
         session_key_version: key_version,
         issued_ms: time_ms,
         key_id: signer.key_id().to_owned(),

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use tidegate_control_admin_apis::{
-    api_files::ApiFiles, apis::ApiService, assets::AssetService, deployments::EdgeRequirements,
-    environments::EnvironmentService, policy_catalogue::CatalogService, rollouts::RolloutService,
+    api_files::ApiFiles, apis::ApiService, assets::AssetService, environments::EnvironmentService,
+    policy_catalogue::CatalogService, rollouts::RolloutService,
 };
 use tidegate_control_admin_apply::service::FileService;
 use tidegate_control_admin_automation::AutomationService;
@@ -95,8 +95,7 @@ const ANONYMOUS_REQUEST_BYTES_MAX: usize = 16 * 1024;
 /// streams run as tasks of `calls`, and the work of the leader and scoring as those of `tasks`.
 pub(crate) fn routes(parts: AdminParts, calls: &Tasks, tasks: &Tasks) -> Routes {
     let scorer = Scorer::default();
-    let edges = EdgeRequirements(Some(Arc::clone(&parts.edges)));
-    let rules = write_rules(&scorer, parts.audit, edges);
+    let rules = write_rules(&scorer, parts.audit, Some(&parts.edges));
     let store = Store::new(
         parts.consensus.clone(),
         rules,

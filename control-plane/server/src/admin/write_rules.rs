@@ -1,9 +1,11 @@
 //! The rules that every write passes.
 
+use std::sync::Arc;
+
 use tidegate_control_admin_apis::{
-    apis::{messaging::ConsumerGroupScope, routing_level::RoutingLevel},
+    apis::messaging::ConsumerGroupScope,
     assets::{DictionariesInUse, DictionaryReads, ExpandedApis, MovedTopics, RevokedIds},
-    deployments::{DraftLevel, EdgeRequirements, ListenerServers},
+    deployments::{FeatureLevels, ListenerServers},
     impact::ChangeImpact,
     isolation::{Owners, TeamIsolation, UsedIds},
     kafka_switch::KafkaSwitches,
@@ -30,6 +32,7 @@ use tidegate_control_admin_monitoring::{
     notifiers::{Notifications, NotifierSuspension},
     renames::FollowRenames,
 };
+use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_score::Scorer;
 
 use super::kinds::KINDS;
@@ -38,13 +41,12 @@ use super::kinds::KINDS;
 pub(super) fn write_rules(
     scorer: &Scorer,
     audit: AuditSettings,
-    edges: EdgeRequirements,
+    edges: Option<&Arc<EdgeDirectory>>,
 ) -> WriteRules {
-    let servers = ListenerServers(edges.0.clone());
-    let tenants = EndpointTenants(edges.0.clone());
-    let switches = KafkaSwitches(edges.0.clone());
-    let older_edges = SwitchOnOlderEdges(edges.0.clone());
-    let switch_times = PublishSwitchTimes(edges.0.clone());
+    let servers = ListenerServers(edges.cloned());
+    let tenants = EndpointTenants(edges.cloned());
+    let switches = KafkaSwitches(edges.cloned());
+    let older_edges = SwitchOnOlderEdges(edges.cloned());
     let rules: Vec<Box<dyn WriteRule>> = vec![
         // What the caller asks for.
         Box::new(Authorization),
@@ -60,9 +62,7 @@ pub(super) fn write_rules(
         Box::new(RolloutEnds),
         Box::new(PublishCertificates),
         // The gates of deployments.
-        Box::new(RoutingLevel),
-        Box::new(DraftLevel),
-        Box::new(edges),
+        Box::new(FeatureLevels::default()),
         Box::new(ExpandedApis),
         Box::new(RequiredReviews),
         Box::new(MinimumScore(scorer.clone())),
@@ -80,7 +80,7 @@ pub(super) fn write_rules(
         Box::new(older_edges),
         // The records of all of it.
         Box::new(PublishRoutes),
-        Box::new(switch_times),
+        Box::new(PublishSwitchTimes),
         Box::new(UsedIds),
         Box::new(AuditRecords(audit)),
         Box::new(Notifications),

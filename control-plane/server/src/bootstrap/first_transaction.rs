@@ -8,7 +8,7 @@ use tidegate_control_auth::{
     random_bytes,
 };
 use tidegate_state::{
-    EnvironmentId, Op, Precondition, ResourceKind, SigningKeyRecord, TokenRecord, Txn, level,
+    EnvironmentId, Op, Precondition, ResourceKind, SigningKeyRecord, TokenRecord, Txn,
     op::{
         PutAuthority, PutCluster, PutEnvironment, PutKeyset, PutSigningKey, PutToken,
         SetFeatureLevel,
@@ -59,10 +59,7 @@ pub(super) fn signed_by(
             epoch: EPOCH,
         }
         .into(),
-        SetFeatureLevel {
-            level: level::SUPPORTED,
-        }
-        .into(),
+        SetFeatureLevel::SUPPORTED.into(),
         PutKeyset {
             version: 1,
             bytes: Bytes::from(signed.encode()),

@@ -53,8 +53,7 @@ async fn put(context: &NodeContext) -> Result<bool, ReadError> {
             match code.as_str() {
                 code::NODE_REMOVED => context.consensus.evict(EvictionReason::Removed),
                 code::NODE_TAKEN => context.consensus.evict(EvictionReason::Wiped),
-                // The cluster is at an older feature level. Raising it changes the cluster record,
-                // which triggers a retry.
+                // A change of the cluster record triggers a retry.
                 _ => tracing::info!(message, "this node has no record yet"),
             }
             Ok(true)

@@ -2,13 +2,17 @@
 
 use tidegate_control_admin_cluster::secrets::after_restore;
 use tidegate_control_auth::keys::{ClusterFile, Compromise, missing};
-use tidegate_state::{Op, StateReader, level, op::PutSecrets, query};
+use tidegate_state::{
+    Op, StateReader,
+    op::{self, PutSecrets},
+    query,
+};
 
 const ROTATED: &str = "The secrets were rotated after this data was written. The node uses the newest key of cluster.key, and seals stored values again.";
 const COMPROMISED: &str = "warning: this data is from before a compromise, so the tokens, passwords, edges and signing key of that time are \
     valid again. Revoke them before you open the network, and run: tidegate cluster doctor";
-const NOT_APPLIED: &str = "warning: this data has an older feature level, so the keys and CAs that were replaced since are in use again. Run \
-    `tidegate cluster raise-level`, and repeat `tidegate cluster rotate secrets` and `tidegate cluster rotate ca`";
+const NOT_APPLIED: &str = "warning: this data has an older feature level, so the keys and CAs that were replaced since are in use again. Start \
+                           the node, and repeat `tidegate cluster rotate secrets` and `tidegate cluster rotate ca`";
 
 /// Adds the operations to `ops`, and returns what the operator must know.
 pub(super) fn apply(
@@ -33,11 +37,13 @@ pub(super) fn apply(
     if record == before {
         return Ok(notes);
     }
-    if query::feature_level(state)? < level::SECRETS_ROTATION {
+    let is_rotated = record.active != before.active;
+    let put = Op::from(PutSecrets { record });
+    if query::feature_level(state)? < op::required(&put) {
         notes.push(NOT_APPLIED.to_owned());
     } else {
-        notes.extend((record.active != before.active).then(|| ROTATED.to_owned()));
-        ops.push(PutSecrets { record }.into());
+        notes.extend(is_rotated.then(|| ROTATED.to_owned()));
+        ops.push(put);
     }
     notes.extend((file.compromise() > Compromise::of(&before)).then(|| COMPROMISED.to_owned()));
     Ok(notes)

@@ -11,7 +11,7 @@ use tidegate_consensus::{Consensus, Member};
 use tidegate_control_auth::keys::keysets;
 use tidegate_state::{
     NodeRecord, Op, Reply, StateReader, Txn, level,
-    op::{PutCluster, PutKeyset, PutNode},
+    op::{self, PutCluster, PutKeyset, PutNode},
     query,
 };
 use tidegate_telemetry::clock::now_ms;
@@ -163,9 +163,11 @@ async fn raise_epoch(
         .filter(|node| node.id != node_id && !node.is_removed)
         .map(|node| node.id)
         .collect();
-    if before.value.feature_level >= level::NODE_RECORDS {
-        ops.extend(node_records(file, node_id, &left_behind));
-    }
+    let mut records = node_records(file, node_id, &left_behind);
+    // The data of the first release has no node records.
+    let cluster_level = query::feature_level(&state)?;
+    records.retain(|record| op::required(record) <= cluster_level);
+    ops.extend(records);
     let txn = Txn {
         actor: "recovery".to_owned(),
         time_ms: now_ms(),

@@ -8,24 +8,16 @@ use tidegate_proto::admin::v1::{
     ApplyRequest, GetUserRequest, TextDocument, api_service_client::ApiServiceClient,
     user_service_client::UserServiceClient,
 };
-use tidegate_state::level;
 use tonic::Code;
 
 use super::{client::Admin, credentials::Issuer};
 
 /// Applies the user with its role, and keeps its token in a Secret. Does nothing without `--gateway-tag`.
-pub(super) async fn ensure(issuer: &Issuer<'_>, feature_level: u32) -> anyhow::Result<()> {
+pub(super) async fn ensure(issuer: &Issuer<'_>) -> anyhow::Result<()> {
     let arguments = issuer.arguments;
     let Some(tag) = &arguments.gateway_tag else {
         return Ok(());
     };
-    if feature_level < level::GATEWAYS {
-        tracing::warn!(
-            feature_level,
-            "the gateway controller gets no token yet: run tidegate cluster raise-level, then this job again"
-        );
-        return Ok(());
-    }
     let user = format!("{USER_PREFIX}{tag}");
     check_no_login(issuer.admin, &user).await?;
     let documents = manifests(tag, &user).map(|manifest| TextDocument {

@@ -163,7 +163,7 @@ impl Job {
             }
         }
         // Its failure must not keep nodes and edges from joining.
-        let controller = Box::pin(gateway_user::ensure(&issuer, status.feature_level)).await;
+        let controller = Box::pin(gateway_user::ensure(&issuer)).await;
         let formed = Box::pin(self.reconcile_members(admin)).await;
         // The first bundle waits for the voters, so that ready edges mean a complete installation.
         if let Some(secret) = &arguments.edge_secret

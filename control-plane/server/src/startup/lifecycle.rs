@@ -29,6 +29,7 @@ use tower::Layer as _;
 use super::{
     consensus::{member, members, options, reserve_bytes},
     credentials::{Trust, cluster_id, trust},
+    minimum_level,
     services::LiveState,
 };
 use crate::{
@@ -253,6 +254,7 @@ impl Node {
         let consensus = &self.consensus;
         self.join().await?;
         self.file.mark_joined()?;
+        minimum_level::reach(consensus, &live.peers).await?;
         dynamic_values::start(consensus.clone(), self.config.egress.clone(), &self.tasks)
             .context("cannot create the client for dynamic value providers")?;
         let keys = PropertyKeys::of(&self.trust.keyring);

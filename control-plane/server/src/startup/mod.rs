@@ -3,6 +3,7 @@
 mod consensus;
 mod credentials;
 mod lifecycle;
+mod minimum_level;
 mod portal_sessions;
 mod services;
 

@@ -152,7 +152,6 @@ impl Node {
         if let Some(listener) = listeners.portal {
             let admin = tidegate_rest::AdminApi::new(services());
             let sessions = Arc::new(PortalSessions {
-                consensus: self.consensus.clone(),
                 keys: Arc::clone(&self.trust.keyring),
             });
             let router = tidegate_rest::portal_port(&admin, sessions, files.clone(), origins)?;

@@ -2,7 +2,7 @@ use bytes::Bytes;
 
 use super::*;
 use crate::{
-    ApiId, MemoryState, Op, Reply, Table, Txn, Write, apply, level,
+    ApiId, MemoryState, Op, Reply, Table, Txn, Write, apply,
     op::{AppendAudit, DeleteToken, PutCluster, SetFeatureLevel},
 };
 
@@ -19,16 +19,7 @@ impl Log {
             epoch: 1,
         };
         let mut log = Self(MemoryState::new());
-        log.apply(
-            0,
-            vec![
-                cluster.into(),
-                SetFeatureLevel {
-                    level: level::AUDIT,
-                }
-                .into(),
-            ],
-        );
+        log.apply(0, vec![cluster.into(), SetFeatureLevel { level: 5 }.into()]);
         for (day, api) in (1..).zip(apis) {
             log.apply(day, vec![append(api).into()]);
         }

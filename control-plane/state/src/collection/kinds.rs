@@ -7,6 +7,7 @@ use crate::{
     ApplicationId, ApplicationRecord, AssetKind, AssetRecord, DocumentRecord, EnvironmentId, Op,
     Page, ReadError, Resource, ResourceKind, StateReader, Table,
     key::{self, Index},
+    level,
     op::{DeleteApplication, DeleteAsset, DeleteDocument, PutApplication, PutAsset, PutDocument},
     query,
 };
@@ -16,13 +17,57 @@ use crate::{
 pub struct Documents<'a> {
     /// Name of the kind, without a slash. It is part of every stored key, so it never changes.
     pub kind: &'a str,
-    /// Feature level from which the kind can be written; at least [`DOCUMENTS`](crate::level::DOCUMENTS).
-    pub level: u32,
+    /// Feature level from which the kind can be written.
+    level: u32,
     /// Whether the documents belong to the cluster instead of an environment.
     pub is_global: bool,
 }
 
-impl Documents<'_> {
+impl<'a> Documents<'a> {
+    /// Returns a kind whose documents belong to an environment.
+    #[must_use]
+    pub const fn new(kind: &'a str) -> Self {
+        Self {
+            kind,
+            level: level::MINIMUM,
+            is_global: false,
+        }
+    }
+
+    /// Returns a kind whose documents belong to the cluster.
+    #[must_use]
+    pub const fn global(kind: &'a str) -> Self {
+        Self {
+            is_global: true,
+            ..Self::new(kind)
+        }
+    }
+
+    /// Sets the feature level that introduces the kind.
+    #[must_use]
+    pub const fn since(self, level: u32) -> Self {
+        Self { level, ..self }
+    }
+
+    /// Returns the operation that replaces a document and keeps its actor.
+    #[must_use]
+    pub fn put_op_keeping_actor(self, environment: &EnvironmentId, record: DocumentRecord) -> Op {
+        Op::from(PutDocument {
+            keeps_actor: true,
+            ..self.put_document(environment, record)
+        })
+    }
+
+    fn put_document(self, environment: &EnvironmentId, record: DocumentRecord) -> PutDocument {
+        PutDocument {
+            environment: self.scope(environment).to_owned(),
+            kind: self.kind.to_owned(),
+            level: self.level,
+            record,
+            keeps_actor: false,
+        }
+    }
+
     /// Lists the documents that the resource with the key `owner` owns, by ID, after the ID `after`.
     ///
     /// # Errors
@@ -51,13 +96,7 @@ impl Collection for Documents<'_> {
     }
 
     fn put_op(self, environment: &EnvironmentId, record: DocumentRecord) -> Op {
-        Op::from(PutDocument {
-            environment: self.scope(environment).to_owned(),
-            kind: self.kind.to_owned(),
-            level: self.level,
-            record,
-            keeps_actor: false,
-        })
+        Op::from(self.put_document(environment, record))
     }
 
     fn delete_op(self, environment: &EnvironmentId, id: &str) -> Op {

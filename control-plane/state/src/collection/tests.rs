@@ -8,16 +8,8 @@ use crate::{
 };
 
 const ENV: &EnvironmentId = &EnvironmentId::from_static("DEFAULT");
-const NOTES: Documents<'static> = Documents {
-    kind: "note",
-    level: level::DOCUMENTS,
-    is_global: false,
-};
-const USERS: Documents<'static> = Documents {
-    kind: "user",
-    is_global: true,
-    ..NOTES
-};
+const NOTES: Documents<'static> = Documents::new("note");
+const USERS: Documents<'static> = Documents::global("user");
 
 struct Node {
     state: MemoryState,
@@ -84,7 +76,7 @@ fn record(id: &str, name: &str, keys: &[&str]) -> DocumentRecord {
 
 #[test]
 fn indexes_follow_puts_and_deletes() {
-    let mut node = Node::at_level(level::DOCUMENTS);
+    let mut node = Node::at_level(level::MINIMUM);
     node.commit(NOTES.put_op(ENV, record("1", "old", &["a", "b"])));
     let renamed = record("1", "new", &["b", "c"]);
     node.commit(NOTES.put_op(ENV, renamed.clone()));
@@ -103,15 +95,12 @@ fn indexes_follow_puts_and_deletes() {
 
 #[test]
 fn names_and_keys_are_unique_within_a_kind() {
-    let mut node = Node::at_level(level::DOCUMENTS);
+    let mut node = Node::at_level(level::MINIMUM);
     node.commit(NOTES.put_op(ENV, record("1", "name", &["key"])));
     for taken in [record("2", "name", &[]), record("2", "other", &["key"])] {
         assert_eq!(node.rejection(NOTES.put_op(ENV, taken)), code::NAME_TAKEN);
     }
-    let notebooks = Documents {
-        kind: "notebook",
-        ..NOTES
-    };
+    let notebooks = Documents::new("notebook");
     node.commit(notebooks.put_op(ENV, record("2", "name", &["key"])));
     let notes = NOTES.list(&node.state, ENV, None, 10).unwrap();
     assert_eq!(notes.items.len(), 1);
@@ -119,7 +108,7 @@ fn names_and_keys_are_unique_within_a_kind() {
 
 #[test]
 fn keys_are_listed_by_prefix_in_pages() {
-    let mut node = Node::at_level(level::DOCUMENTS);
+    let mut node = Node::at_level(level::MINIMUM);
     for (id, key) in [("1", "api/a/1"), ("2", "api/b/2"), ("3", "api/a/3")] {
         node.commit(NOTES.put_op(ENV, record(id, id, &[key])));
     }
@@ -132,7 +121,7 @@ fn keys_are_listed_by_prefix_in_pages() {
 
 #[test]
 fn a_global_kind_is_the_same_in_every_environment() {
-    let mut node = Node::at_level(level::DOCUMENTS);
+    let mut node = Node::at_level(level::MINIMUM);
     node.commit(USERS.put_op(&"MISSING".into(), record("1", "ann", &[])));
     assert!(USERS.by_name(&node.state, ENV, "ann").unwrap().is_some());
     let put = NOTES.put_op(&"MISSING".into(), record("1", "ann", &[]));
@@ -141,20 +130,17 @@ fn a_global_kind_is_the_same_in_every_environment() {
 
 #[test]
 fn a_kind_needs_its_feature_level_and_that_of_documents() {
-    for (cluster, level) in [
-        (level::DOCUMENTS - 1, 1),
-        (level::DOCUMENTS, level::DOCUMENTS + 1),
-    ] {
-        let put = Documents { level, ..NOTES }.put_op(ENV, record("1", "name", &[]));
+    for (cluster, level) in [(4, 1), (5, 6)] {
+        let put = NOTES.since(level).put_op(ENV, record("1", "name", &[]));
         assert_eq!(Node::at_level(cluster).rejection(put), code::FEATURE_LEVEL);
     }
 }
 
 #[test]
 fn malformed_kinds_and_too_many_keys_are_rejected() {
-    let mut node = Node::at_level(level::DOCUMENTS);
+    let mut node = Node::at_level(level::MINIMUM);
     for kind in ["", "note/1", "note\0"] {
-        let put = Documents { kind, ..NOTES }.put_op(ENV, record("1", "name", &[]));
+        let put = Documents::new(kind).put_op(ENV, record("1", "name", &[]));
         assert_eq!(node.rejection(put), code::INVALID, "{kind:?}");
     }
     let put = NOTES.put_op(ENV, record("1", "name", &["key"; 1025]));

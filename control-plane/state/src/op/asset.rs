@@ -77,7 +77,7 @@ pub struct DeployAsset {
     /// Whether its entries are fetched from elsewhere.
     #[prost(bool, tag = "8")]
     pub has_dynamic_values: bool,
-    /// Whether it starts a rollout: the live object stays. Needs [`level::ASSET_ROLLOUTS`](crate::level::ASSET_ROLLOUTS).
+    /// Whether it starts a rollout: the live object stays.
     #[prost(bool, tag = "9")]
     pub is_candidate: bool,
 }

@@ -33,7 +33,7 @@ pub struct AppendAudit {
     #[prost(uint64, tag = "5")]
     pub bytes_max: u64,
     /// Whether the size of these records counts for their actor instead of for `bytes_max`, so that they push out no
-    /// others. Needs [`level::OWNERSHIP`](crate::level::OWNERSHIP).
+    /// others.
     #[prost(bool, tag = "6")]
     pub is_charged_to_actor: bool,
 }

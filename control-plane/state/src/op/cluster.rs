@@ -44,6 +44,13 @@ pub struct SetFeatureLevel {
     pub level: u32,
 }
 
+impl SetFeatureLevel {
+    /// Raises the cluster to the highest level of this release.
+    pub const SUPPORTED: Self = Self {
+        level: level::SUPPORTED,
+    };
+}
+
 pub(super) fn put(overlay: &mut TxnOverlay<'_>, op: &PutCluster) -> Result<(), OpError> {
     let PutCluster {
         cluster_id,

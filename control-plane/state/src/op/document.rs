@@ -3,7 +3,6 @@
 use crate::{
     Collection as _, Documents, EnvironmentId, code,
     collection::write::{self, Rules},
-    level,
     op::{
         certificate, live, ownership,
         routing::{ROUTE, ROUTE_BINDING, ROUTING_KINDS},
@@ -115,8 +114,7 @@ fn collection<'a>(
     environment: &EnvironmentId,
     kind: &'a str,
 ) -> Result<Documents<'a>, OpError> {
-    let is_global = environment.is_empty();
-    if !is_global {
+    if !environment.is_empty() {
         draft.require_environment(environment)?;
     }
     check_id("kind", kind)?;
@@ -124,9 +122,5 @@ fn collection<'a>(
     if kind.contains('/') {
         return Err(reject(code::INVALID, "kind", "expected no \"/\""));
     }
-    Ok(Documents {
-        kind,
-        level: level::DOCUMENTS,
-        is_global,
-    })
+    Ok(Documents::new(kind))
 }

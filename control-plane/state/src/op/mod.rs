@@ -19,6 +19,8 @@ mod live;
 mod node;
 mod ownership;
 mod quota;
+#[cfg(test)]
+mod released_tests;
 mod required_level;
 mod reseal;
 mod rollout;

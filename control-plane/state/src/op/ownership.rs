@@ -7,7 +7,7 @@ use crate::{
     bounds::SCAN_PAGE,
     code,
     collection::write,
-    key, level,
+    key,
     rejection::{OpError, reject},
     txn_overlay::TxnOverlay,
 };
@@ -48,11 +48,7 @@ pub(super) fn delete_owned(overlay: &mut TxnOverlay<'_>, owner: &[u8]) -> Result
         let is_last = page.len() < SCAN_PAGE;
         for (entry, _) in page {
             let (environment, kind, id) = parse_key(entry.get(prefix.len()..).unwrap_or_default())?;
-            let documents = Documents {
-                kind,
-                level: level::DOCUMENTS,
-                is_global: environment.is_empty(),
-            };
+            let documents = Documents::new(kind);
             // An earlier one may have owned it too.
             if documents
                 .get(overlay.state(), &EnvironmentId::unchecked(environment), id)?

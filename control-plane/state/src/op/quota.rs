@@ -415,7 +415,7 @@ mod tests {
             let mut op = marks(1, &[(1, up_to, 100)]);
             op.marks[0].generation = generation;
             let needed = crate::op::required_level::required(&op.clone().into());
-            assert_eq!(needed == level::MARK_GENERATIONS, generation > 0);
+            assert_eq!(needed == 7, generation > 0);
             replica.apply(0, op).unwrap();
             assert_eq!(replica.marks(), [(1, stored, 100)]);
         }
@@ -450,7 +450,7 @@ mod tests {
         );
         assert_eq!(stored(&replica), old);
 
-        let level = level::MARK_GENERATIONS;
+        let level = 7;
         replica.apply(0, SetFeatureLevel { level }).unwrap();
         replica.apply(0, op).unwrap();
         let lowered = QuotaMark {

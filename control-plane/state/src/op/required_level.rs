@@ -2,94 +2,90 @@
 
 use super::dispatch::Op;
 use crate::{
-    level::{
-        ASSET_ROLLOUTS, AUDIT, CERTIFICATES, CLOSED_PLANS, DOCUMENTS, DRAFT_CLOSINGS,
-        ENVIRONMENT_DELETION, EXACT_QUOTA_MARKS, FALLBACKS, GATEWAYS, KEPT_ACTORS,
-        MARK_GENERATIONS, MIGRATION, NODE_RECORDS, OWNERSHIP, QUOTAS, REMOVED_ADDRESSES, ROLLOUTS,
-        SCRAM_KEYS, SECRETS_ROTATION, SEEN_IDENTITIES, SWITCH_TIMES, TERMS, USERS,
-        WEBHOOK_POSITIONS, WEBHOOKS,
-    },
     query,
     reader::StateReader,
     record::{AssetSharing, SubscriptionRecord},
     rejection::{OpError, code, reject},
 };
 
+/// An operation, a stored field or a value of an enum that is newer than [`MINIMUM`](crate::level::MINIMUM).
+#[cfg_attr(
+    not(test),
+    expect(
+        dead_code,
+        reason = "only the comparison with the released list reads the name"
+    )
+)]
+pub(super) struct Addition {
+    /// A new type, or a type and its new member, such as `Op.PutApi` or `ApiRecord.name`.
+    pub(super) name: &'static str,
+    since: u32,
+    is_used_by: fn(&Op) -> bool,
+}
+
+/// An older node would stop at such an operation, or drop such a field and diverge.
+pub(super) const ADDITIONS: &[Addition] = &[];
+
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
+    let used = ADDITIONS
+        .iter()
+        .filter(|addition| (addition.is_used_by)(op));
+    used.map(|addition| addition.since)
+        .fold(up_to_minimum(op), u32::max)
+}
+
+/// Replicas replay the log entries of every release, so these levels never change.
+fn up_to_minimum(op: &Op) -> u32 {
     match op {
         Op::PutApplication(op)
             if op.record.original_created_ms.is_some() || op.record.is_archived =>
         {
-            MIGRATION
+            7
         }
         Op::PutSubscription(op) => of_subscription(&op.record),
-        Op::PutApi(op) if !op.record.draft_closed_plan_ids.is_empty() => DRAFT_CLOSINGS,
+        Op::PutApi(op) if !op.record.draft_closed_plan_ids.is_empty() => 7,
         Op::PutApi(op)
             if !op.record.removed_closed_plans.is_empty()
                 || !op.record.rolled_back_plan_ids.is_empty() =>
         {
-            CLOSED_PLANS
+            5
         }
-        Op::PutToken(op) if !op.record.user.is_empty() => USERS,
-        Op::PutAsset(op) if op.record.sharing() != AssetSharing::Unspecified => OWNERSHIP,
-        Op::DeleteEnvironment(_) => ENVIRONMENT_DELETION,
-        Op::AppendAudit(op) if op.is_charged_to_actor => OWNERSHIP,
-        Op::AppendAudit(_) => AUDIT,
-        Op::PublishCertificate(_) => CERTIFICATES,
-        Op::PublishRouting(_) => GATEWAYS,
-        Op::PutDocument(op) if op.keeps_actor => op.level.max(KEPT_ACTORS),
-        Op::PutSecrets(_) | Op::Reseal(_) => SECRETS_ROTATION,
-        Op::PutSwitchTimes(_) => SWITCH_TIMES,
-        Op::PutFallback(_) => FALLBACKS,
-        Op::Deploy(op) if op.is_candidate => ROLLOUTS,
-        Op::DeployAsset(op) if op.is_candidate => ASSET_ROLLOUTS,
-        Op::PutWaves(op) if op.asset_kind != 0 => ASSET_ROLLOUTS,
-        Op::EndRollout(op) if op.asset_kind != 0 => ASSET_ROLLOUTS,
-        Op::PutWaves(_) | Op::EndRollout(_) => ROLLOUTS,
-        Op::PutApi(_)
-        | Op::DeleteApi(_)
-        | Op::Deploy(_)
-        | Op::SetApiState(_)
-        | Op::PutApplication(_)
-        | Op::DeleteApplication(_)
-        | Op::PutToken(_)
-        | Op::DeleteToken(_)
-        | Op::PutEnvironment(_)
-        | Op::PutKeyset(_)
-        | Op::PutCluster(_)
-        | Op::RegisterView(_)
-        | Op::UnregisterView(_)
-        | Op::PublishView(_)
-        | Op::RecordRejection(_)
-        | Op::SetFeatureLevel(_)
-        | Op::PutAsset(_)
-        | Op::DeleteAsset(_)
-        | Op::DeployAsset(_)
-        | Op::WithdrawAsset(_)
-        | Op::PutDynamicValues(_)
-        | Op::Join(_)
-        | Op::RevokeIdentity(_)
-        | Op::PutAuthority(_)
-        | Op::PutSigningKey(_) => 1,
-        Op::PutNode(op) if !op.record.removed_address.is_empty() => REMOVED_ADDRESSES,
-        Op::PutNode(_) | Op::CheckState(_) => NODE_RECORDS,
-        Op::SeeIdentities(_) | Op::ForgetIdentities(_) => SEEN_IDENTITIES,
-        Op::MarkQuotas(op) if op.marks.iter().any(|mark| mark.generation > 0) => MARK_GENERATIONS,
-        Op::PutQuotaOwners(_) | Op::MarkQuotas(_) => QUOTAS,
-        Op::SetHighWaterMarks(_) => EXACT_QUOTA_MARKS,
-        Op::PutDocument(op) => op.level.max(DOCUMENTS),
-        Op::DeleteDocument(_) => DOCUMENTS,
+        Op::PutToken(op) if !op.record.user.is_empty() => 5,
+        Op::PutAsset(op) if op.record.sharing() != AssetSharing::Unspecified => 6,
+        Op::DeleteEnvironment(_) => 6,
+        Op::AppendAudit(op) if op.is_charged_to_actor => 6,
+        Op::AppendAudit(_) => 5,
+        Op::PublishCertificate(_) => 6,
+        Op::PublishRouting(_) => 7,
+        Op::PutDocument(op) if op.keeps_actor => op.level.max(7),
+        Op::PutSecrets(_) | Op::Reseal(_) => 7,
+        Op::PutSwitchTimes(_) => 7,
+        Op::PutFallback(_) => 5,
+        Op::Deploy(op) if op.is_candidate => 5,
+        Op::DeployAsset(op) if op.is_candidate => 6,
+        Op::PutWaves(op) if op.asset_kind != 0 => 6,
+        Op::EndRollout(op) if op.asset_kind != 0 => 6,
+        Op::PutWaves(_) | Op::EndRollout(_) => 5,
+        Op::PutNode(op) if !op.record.removed_address.is_empty() => 7,
+        Op::PutNode(_) | Op::CheckState(_) => 2,
+        Op::SeeIdentities(_) | Op::ForgetIdentities(_) => 3,
+        Op::MarkQuotas(op) if op.marks.iter().any(|mark| mark.generation > 0) => 7,
+        Op::PutQuotaOwners(_) | Op::MarkQuotas(_) => 3,
+        Op::SetHighWaterMarks(_) => 5,
+        Op::PutDocument(op) => op.level.max(5),
+        Op::DeleteDocument(_) => 5,
+        _ => 1,
     }
 }
 
 fn of_subscription(record: &SubscriptionRecord) -> u32 {
     match &record.webhook {
-        _ if record.original_created_ms.is_some() => MIGRATION,
-        Some(webhook) if webhook.has_newer_fields() => WEBHOOK_POSITIONS,
-        Some(_) => WEBHOOKS,
-        None if record.accepted_terms.is_some() => TERMS,
-        None if record.keys.iter().any(|key| !key.scram.is_empty()) => SCRAM_KEYS,
+        _ if record.original_created_ms.is_some() => 7,
+        Some(webhook) if webhook.has_newer_fields() => 6,
+        Some(_) => 5,
+        None if record.accepted_terms.is_some() => 5,
+        None if record.keys.iter().any(|key| !key.scram.is_empty()) => 4,
         None => 1,
     }
 }

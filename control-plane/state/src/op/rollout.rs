@@ -34,7 +34,7 @@ pub struct PutWaves {
     /// The waves as edges receive them.
     #[prost(bytes = "bytes", tag = "4")]
     pub object: Bytes,
-    /// The kind of an asset, whose ID is then in `api_id`. Needs [`level::ASSET_ROLLOUTS`](crate::level::ASSET_ROLLOUTS).
+    /// The kind of an asset, whose ID is then in `api_id`.
     #[prost(enumeration = "AssetKind", tag = "5")]
     pub asset_kind: i32,
 }
@@ -62,7 +62,7 @@ pub struct EndRollout {
     /// IDs of the shared policy groups that the remaining version runs, each once.
     #[prost(string, repeated, tag = "5")]
     pub groups: Vec<String>,
-    /// The kind of an asset, whose ID is then in `api_id`. Needs [`level::ASSET_ROLLOUTS`](crate::level::ASSET_ROLLOUTS).
+    /// The kind of an asset, whose ID is then in `api_id`.
     #[prost(enumeration = "AssetKind", tag = "6")]
     pub asset_kind: i32,
 }

@@ -44,15 +44,13 @@ pub struct ApiRecord {
     /// Whether the deployed version has dynamic properties. Maintained by the state machine.
     #[prost(bool, tag = "11")]
     pub has_dynamic_values: bool,
-    /// Closed plans that were removed from the draft, oldest first: JSON with the fields that identify each. Needs
-    /// [`level::CLOSED_PLANS`](crate::level::CLOSED_PLANS).
+    /// Closed plans that were removed from the draft, oldest first: JSON with the fields that identify each.
     #[prost(bytes = "bytes", repeated, tag = "12")]
     pub removed_closed_plans: Vec<Bytes>,
-    /// IDs of the closed plans of the draft that only a rollback has closed. Needs the same level.
+    /// IDs of the closed plans of the draft that only a rollback has closed.
     #[prost(string, repeated, tag = "13")]
     pub rolled_back_plan_ids: Vec<PlanId>,
     /// IDs of the closed plans that can be reopened, because only the draft has closed them. A deployment empties the list.
-    /// Needs [`level::DRAFT_CLOSINGS`](crate::level::DRAFT_CLOSINGS).
     #[prost(string, repeated, tag = "14")]
     pub draft_closed_plan_ids: Vec<PlanId>,
 }

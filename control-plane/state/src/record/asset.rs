@@ -82,7 +82,7 @@ pub struct AssetRecord {
     /// Whether the last deployed version has dynamic entries. Maintained by the state machine.
     #[prost(bool, tag = "8")]
     pub has_dynamic_values: bool,
-    /// An [`AssetSharing`]. Needs [`level::OWNERSHIP`](crate::level::OWNERSHIP).
+    /// An [`AssetSharing`].
     #[prost(enumeration = "AssetSharing", tag = "9")]
     pub sharing: i32,
 }

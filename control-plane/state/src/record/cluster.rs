@@ -49,7 +49,7 @@ pub struct NodeRecord {
     /// Whether it was permanently removed.
     #[prost(bool, tag = "4")]
     pub is_removed: bool,
-    /// The Raft address at its removal, if known. Needs [`level::REMOVED_ADDRESSES`](crate::level::REMOVED_ADDRESSES).
+    /// The Raft address at its removal, if known.
     #[prost(string, tag = "5")]
     pub removed_address: String,
 }

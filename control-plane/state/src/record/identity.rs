@@ -18,7 +18,7 @@ pub enum Role {
     Edge = 3,
     /// Only lets control-plane nodes join.
     Node = 4,
-    /// Acts as a user. Needs [`level::USERS`](crate::level::USERS).
+    /// Acts as a user.
     User = 5,
 }
 
@@ -57,7 +57,7 @@ pub struct TokenRecord {
     /// Remaining joins; `None` for unlimited. Unused for operator tokens.
     #[prost(uint32, optional, tag = "10")]
     pub uses_left: Option<u32>,
-    /// For edges: whether they may act as relays. Needs [`level::RELAYS`](crate::level::RELAYS).
+    /// For edges: whether they may act as relays.
     #[prost(bool, tag = "11")]
     pub relays: bool,
     /// For [`Role::User`]: the user.

@@ -1,6 +1,6 @@
 //! The webhook of a subscription to a push plan.
 
-/// How the messages of a subscription are delivered, and by which edge. Needs [`level::WEBHOOKS`](crate::level::WEBHOOKS).
+/// How the messages of a subscription are delivered, and by which edge.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct WebhookRecord {
     /// The consumer configuration, sealed JSON.
@@ -31,8 +31,7 @@ pub struct WebhookRecord {
     /// The start of a replay that the holder has not begun yet, in Unix milliseconds.
     #[prost(uint64, optional, tag = "9")]
     pub replay_from_ms: Option<u64>,
-    /// Where Kafka's topics ended when it was accepted; empty if that is unknown. This and the next fields need
-    /// [`level::WEBHOOK_POSITIONS`](crate::level::WEBHOOK_POSITIONS).
+    /// Where Kafka's topics ended when it was accepted; empty if that is unknown.
     #[prost(string, tag = "10")]
     pub start_position: String,
     /// The position of the message that has caused the failure, if one has.
@@ -47,7 +46,7 @@ pub struct WebhookRecord {
 }
 
 impl WebhookRecord {
-    /// Whether it uses a field of [`level::WEBHOOK_POSITIONS`](crate::level::WEBHOOK_POSITIONS).
+    /// Whether it uses a field of feature level 6.
     pub(crate) fn has_newer_fields(&self) -> bool {
         !self.start_position.is_empty()
             || !self.failure_position.is_empty()

@@ -8,7 +8,7 @@ use std::{
 
 use tidegate_sync::{
     edge::{Alarm, AlarmCode},
-    limits::FEATURE_LEVEL,
+    limits::PROTOCOL_VERSION,
 };
 use tidegate_view::{SignedManifest, StagedView, TrustedKeyset, VerifiedView, VerifyError};
 
@@ -117,7 +117,7 @@ fn next_view(
     };
     check_sequence(&header, previous)?;
     let floor = previous.map(|previous| previous.view.manifest().position());
-    let manifest = trust.verify(&signed, &header.view_id, floor.as_ref(), FEATURE_LEVEL)?;
+    let manifest = trust.verify(&signed, &header.view_id, floor.as_ref(), PROTOCOL_VERSION)?;
     let view = staged.finish(manifest)?;
     Ok(Some((view, signed, header)))
 }

@@ -13,7 +13,7 @@ use proptest::prelude::*;
 use tempfile::TempDir;
 use tidegate_sync::{
     edge::{AlarmCode, MinRevisions, Position, Preparation},
-    limits::FEATURE_LEVEL,
+    limits::PROTOCOL_VERSION,
     object_change::ObjectChange,
 };
 use tidegate_view::{
@@ -205,7 +205,7 @@ impl ViewSigner {
         let signed = SignedManifest::sign(&manifest, &self.signer).unwrap();
         let verified = self
             .keyset
-            .verify(&signed, self.view_id, None, FEATURE_LEVEL)
+            .verify(&signed, self.view_id, None, PROTOCOL_VERSION)
             .unwrap();
         (Arc::new(staged.finish(verified).unwrap()), signed)
     }

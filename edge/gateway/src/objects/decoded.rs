@@ -6,7 +6,8 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use tidegate_model::{
     ApiObject, DictionaryObject, ObjectKind, OrganizationObject, PropertiesObject,
-    SharedPolicyGroupObject, SubscriptionObject, ignored_tenants::remove_ignorable_tenants,
+    SharedPolicyGroupObject, SubscriptionObject, edge_requirement,
+    ignored_tenants::remove_ignorable_tenants,
 };
 use tidegate_view::Hash;
 
@@ -58,6 +59,12 @@ impl Object {
     pub(super) fn parse(kind: ObjectKind, bytes: &[u8]) -> Result<Self, serde_json::Error> {
         fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<Arc<T>, serde_json::Error> {
             serde_json::from_slice(bytes).map(Arc::new)
+        }
+        if matches!(
+            kind,
+            ObjectKind::Api | ObjectKind::SharedPolicyGroup | ObjectKind::Organization
+        ) {
+            edge_requirement::check(bytes)?;
         }
         match kind {
             ObjectKind::Api => read(bytes).map(|object| Self::Api(Api::new(object))),

@@ -352,8 +352,8 @@ fn crash_loop_rejection(leaf: &Leaf) -> ObjectRejection {
 mod tests {
     use bytes::Bytes;
     use serde_json::json;
-    use tidegate_model::ApiObject;
-    use tidegate_sync::limits::FEATURE_LEVEL;
+    use tidegate_model::{ApiObject, edge_requirement, release};
+    use tidegate_sync::limits::PROTOCOL_VERSION;
     use tidegate_view::{
         EMPTY_ROOT, FORMAT, FileSigner, Keyset, Manifest, OnlineKey, PublicKey, SignedKeyset,
         SignedManifest, Signer as _, StagedView, TrustedKeyset,
@@ -416,7 +416,7 @@ mod tests {
         let chain = [SignedKeyset::sign(&keyset, &[&root]).unwrap()];
         let trusted = TrustedKeyset::establish(&keyset.pin(), &chain).unwrap();
         let signed = SignedManifest::sign(&manifest, &online).unwrap();
-        let verified = trusted.verify(&signed, "DEFAULT/", None, FEATURE_LEVEL);
+        let verified = trusted.verify(&signed, "DEFAULT/", None, PROTOCOL_VERSION);
         staged.finish(verified.unwrap()).unwrap()
     }
 
@@ -529,6 +529,23 @@ mod tests {
             ..crash_loop_rejection(&old.tree().get("api", "a").unwrap())
         }]);
         assert_eq!(objects.update(&old, &all), []);
+        assert!(Arc::ptr_eq(&before[0], &apis(&objects)[0]));
+    }
+
+    #[test]
+    fn only_the_object_of_a_higher_level_is_rejected() {
+        let (mut objects, all) = (Objects::default(), Quarantine::default());
+        assert_eq!(objects.update(&view(&[api("a", "http")]), &all), []);
+        let before = apis(&objects);
+        let (id, object) = api("a", "tcp");
+        let mut object = serde_json::from_slice(&object).unwrap();
+        edge_requirement::mark(&mut object, release::SUPPORTED + 1);
+        let next = view(&[(id, object.to_string().into()), api("b", "http")]);
+        let rejections = objects.update(&next, &all);
+        assert!(
+            matches!(&*rejections, [only] if only.id == "a" && only.message.ends_with("upgrade the edge"))
+        );
+        assert_eq!(ids(&apis(&objects)), ["a", "b"]);
         assert!(Arc::ptr_eq(&before[0], &apis(&objects)[0]));
     }
 

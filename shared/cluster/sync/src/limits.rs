@@ -46,11 +46,9 @@ pub const HEARTBEAT_MS: u32 = 10_000;
 pub const ACKS_PER_SECOND: u32 = 5;
 /// A transfer is aborted after this long without progress.
 pub const TRANSFER_STALL_MS: u64 = 60_000;
-/// Highest feature level of the objects this build reads.
-pub const FEATURE_LEVEL: u32 = 1;
-/// Feature level that an edge needs to read what nodes of this build write. It trails
-/// [`FEATURE_LEVEL`] by one release, since nodes are upgraded before edges.
-pub const FEATURE_LEVEL_WRITTEN: u32 = 1;
+/// The version of this protocol and of manifests, which is the same in all releases. Edges reject a whole view with a higher
+/// one, so a new feature marks single objects instead.
+pub const PROTOCOL_VERSION: u32 = 1;
 
 /// Shortens `text` to [`TEXT_CHARS_MAX`] characters.
 #[must_use]

@@ -76,7 +76,7 @@ impl TrustedKeyset {
     /// Verifies a manifest.
     ///
     /// `min_position` is the highest position ever active. An equal position is accepted if the
-    /// root is the same. `level` is the edge's feature level.
+    /// root is the same. `level` is the edge's version of the protocol.
     ///
     /// # Errors
     /// One variant per broken rule. The signature is verified before any content is trusted.

@@ -106,15 +106,6 @@ impl KafkaClusters {
         from.is_some() && !is_same(from, self.cluster(tenant))
     }
 
-    /// Whether [`Self::moves_from`] holds for both versions and one tenant that still has an endpoint.
-    #[must_use]
-    pub fn moves_from_both(&self, one: &Self, other: &Self) -> bool {
-        let named = self.tenants().chain(one.tenants()).chain(other.tenants());
-        named.map(Some).chain([None]).any(|it| {
-            self.cluster(it).is_some() && self.moves_from(one, it) && self.moves_from(other, it)
-        })
-    }
-
     /// Returns `None` unless a tenant has an endpoint in both versions, and their clusters may differ.
     #[must_use]
     pub fn switch_from(&self, old: &Self) -> Option<ClusterSwitch> {

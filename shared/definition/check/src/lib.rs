@@ -32,6 +32,8 @@ mod patterns;
 mod plan_selection;
 mod property_reads;
 mod revoked_ids;
+mod schema_node;
+mod since;
 mod stores;
 mod supported;
 #[cfg(test)]
@@ -52,6 +54,7 @@ pub use json_schema::json_schema;
 pub use kafka_clusters::{ClusterSwitch, KafkaClusters};
 pub use plan_selection::selection_can_fail;
 pub use revoked_ids::revoked_ids;
+pub use since::{Requirement, requirements};
 pub use stores::client_certificate_violation;
 pub use supported::undeployable;
 pub use tidegate_policies::plugin_schemas;

@@ -1,6 +1,7 @@
 //! An edge's configuration: the objects of one view at one revision.
 //!
-//! Objects are transmitted and hashed as JSON. Older edges ignore unknown fields.
+//! Objects are transmitted and hashed as JSON. Edges ignore unknown fields, unless [`edge_requirement`](crate::edge_requirement)
+//! makes them reject the object.
 
 use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 
@@ -118,11 +119,10 @@ pub struct ApiObject<Definition = DefinitionText> {
     /// The group of users that was its primary owner when it was deployed. Access rules of secrets can name it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner_group: Option<String>,
-    /// Present for a message API that was deployed at feature level 6 or later. Edges then write cursors and declare queues in
-    /// ways that older edges would reject.
+    /// Present for a message API, unless 0.1.0 deployed it. It also decides how edges write cursors and declare queues.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub messaging: Option<Messaging>,
-    /// Whether the `tenants` of a Kafka API's only endpoint count. It is set only if there are any, from feature level 7.
+    /// Whether the `tenants` of a Kafka API's only endpoint count. It is set only if there are any, and never by 0.2.0.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub enforces_tenants: bool,
 }

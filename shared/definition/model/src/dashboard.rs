@@ -157,13 +157,6 @@ impl Dashboard {
         collector.finish(dashboard)
     }
 
-    /// Returns whether a widget filters or groups by region.
-    #[must_use]
-    pub fn uses_regions(&self) -> bool {
-        let mut widgets = self.widgets.iter();
-        widgets.any(|it| !it.filter.regions.is_empty() || it.group_by == Some(GroupBy::Region))
-    }
-
     fn read_at(at: &JsonCursor<'_>) -> Self {
         let filter = Filter::read(at, &Filter::default());
         let widgets = at.list("widgets", WIDGETS_MAX);

@@ -1,34 +1,67 @@
-//! Makes edges of 0.2.0 and earlier reject one deployed object, whose new settings they would otherwise ignore.
+//! The feature level that a deployed API, shared policy group or organisation needs. It travels in the object.
 //!
-//! The object's `deployment_number` is written as text, which those edges cannot decode and quote in their rejection. Its
-//! definition is unchanged.
-//!
-//! Those edges would serve all APIs without the organisation's flows if they rejected them. That object therefore gives them
-//! flows that deny every request, and has its own definition in a field that they ignore.
+//! An edge below that level rejects this one object, and keeps its last good version. Edges of 0.3.0 do not read the level, so
+//! the object's `deployment_number` is also written as text, which they cannot decode and quote in their rejection.
 
 use serde::{Deserialize, Deserializer, de::Error as _};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-const FIELD: &str = "deployment_number";
+use crate::{lenient::Lenient as _, outline::DeployedObject, release};
+
+const LEVEL: &str = "feature_level";
+const NUMBER: &str = "deployment_number";
+/// Where 0.3.0 has put flows of the organisation that its predecessor lacked.
 const ACTUAL_DEFINITION: &str = "actual_definition";
-const SUFFIX: &str = " needs an edge of release 0.3.0 or later";
 
-/// Marks the object of an API or a shared policy group. Nodes below feature level 7 cannot read it either.
-pub fn mark(object: &mut Value) {
-    if let Some(number) = object[FIELD].as_u64() {
-        object[FIELD] = format!("{number}{SUFFIX}").into();
+/// The fields of an object that every release must be able to read.
+#[derive(Default, Deserialize)]
+struct Header {
+    feature_level: Option<u32>,
+    started: Option<bool>,
+}
+
+/// States in an object that it needs `level`, unless every supported edge has that level. Nodes below it cannot read the
+/// object either.
+pub fn mark(object: &mut Value, level: u32) {
+    if level <= release::MINIMUM {
+        return;
+    }
+    object[LEVEL] = level.into();
+    // Every edge must learn that an API is stopped.
+    if DeployedObject::of(object).started != Some(false)
+        && let Some(number) = object.get(NUMBER).and_then(Value::as_u64)
+    {
+        let version = release::version_of(level);
+        object[NUMBER] =
+            format!("{number}, which needs an edge of release {version} or later").into();
     }
 }
 
-/// Makes older edges respond 503 in place of running the flows in the organisation's object.
-pub fn deny_on_older_edges(object: &mut Value) {
-    let message = format!("The configuration of the organisation{SUFFIX}");
-    let step = json!({"policy": "policy-interrupt", "enabled": true, "configuration": {"statusCode": 503, "errorKey": "EDGE_OUTDATED", "message": message}});
-    object[ACTUAL_DEFINITION] = definition(object).clone();
-    object["definition"] = json!({"name": "outdated", "flows": [{"request": [step]}]});
+/// Returns the level that an encoded object needs while it runs.
+#[must_use]
+pub fn level(object: &[u8]) -> u32 {
+    let header: Header = serde_json::from_slice(object).unwrap_or_default();
+    header.feature_level.unwrap_or(release::MINIMUM)
 }
 
-/// Returns the definition in a deployed object that edges of this release run; null if it has none.
+/// Checks that this release can use an encoded object. It can use any API that is stopped.
+///
+/// # Errors
+/// Fails if the object needs a higher level, or is malformed.
+pub fn check(object: &[u8]) -> Result<(), serde_json::Error> {
+    let header: Header = serde_json::from_slice(object)?;
+    match header.feature_level {
+        Some(needed) if needed > release::SUPPORTED && header.started != Some(false) => {
+            Err(serde_json::Error::custom(format!(
+                "this deployment needs feature level {needed}, and the edge has {}: upgrade the edge",
+                release::SUPPORTED
+            )))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Returns the definition in a deployed object; null if it has none.
 #[must_use]
 pub fn definition(object: &Value) -> &Value {
     object
@@ -36,7 +69,7 @@ pub fn definition(object: &Value) -> &Value {
         .unwrap_or(&object["definition"])
 }
 
-/// The organisation's object, with or without [`deny_on_older_edges`].
+/// The organisation's object, as any release has written it.
 #[derive(Deserialize)]
 pub(crate) struct EncodedOrganization {
     pub(crate) id: String,
@@ -46,49 +79,54 @@ pub(crate) struct EncodedOrganization {
     pub(crate) deployment_number: u64,
 }
 
-/// Returns whether an object has the [`mark`].
-#[must_use]
-pub fn is_marked(object: &Value) -> bool {
-    object[FIELD].is_string()
-}
-
-/// Returns a plain reason for the `message` with which an older edge rejects the [`mark`], and any other message as it is.
-#[must_use]
-pub fn explain_rejection(message: &str) -> String {
-    match message.starts_with("invalid type: string") && message.contains(SUFFIX) {
-        true => format!("this deployment has a new setting, and{SUFFIX}"),
-        false => message.to_owned(),
-    }
-}
-
-/// Reads a deployment's number, with or without the mark.
+/// Reads a deployment's number, also from the text of a [`mark`].
 ///
 /// # Errors
-/// Fails for any other value, such as the mark of a later release.
+/// Fails for a value that does not begin with a number.
 pub fn deployment_number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
     let value = Value::deserialize(deserializer)?;
-    let marked = || value.as_str()?.strip_suffix(SUFFIX)?.parse().ok();
+    let marked = || value.as_str()?.split([',', ' ']).next()?.parse().ok();
     let number = value.as_u64().or_else(marked);
     number.ok_or_else(|| D::Error::custom(format!("cannot use the deployment {value}")))
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
-    #[test]
-    fn the_rejection_of_an_older_edge_is_explained() {
-        let error = serde_json::from_str::<u64>(&format!("\"1{SUFFIX}\"")).unwrap_err();
-        assert!(explain_rejection(&error.to_string()).starts_with("this deployment has"));
-        assert_eq!(explain_rejection("no secret"), "no secret");
+    fn marked(started: bool, level: u32) -> Value {
+        let mut object = json!({"deployment_number": 3, "started": started});
+        mark(&mut object, level);
+        object
     }
 
     #[test]
-    fn only_the_mark_of_this_release_is_read() {
-        let mut object = json!({"deployment_number": 3});
-        mark(&mut object);
-        assert!(is_marked(&object));
-        assert_eq!(deployment_number(&object[FIELD]).unwrap(), 3);
-        assert!(deployment_number(json!("3 needs an edge of release 0.4.0 or later")).is_err());
+    fn an_object_that_all_edges_can_run_stays_as_it_is() {
+        let object = marked(true, release::MINIMUM);
+        assert_eq!(object, json!({"deployment_number": 3, "started": true}));
+    }
+
+    #[test]
+    fn only_a_running_object_of_a_higher_level_is_rejected() {
+        for (started, needed, is_usable) in [
+            (true, release::SUPPORTED, true),
+            (true, release::SUPPORTED + 1, false),
+            (false, release::SUPPORTED + 1, true),
+        ] {
+            let object = marked(started, needed);
+            let encoded = object.to_string().into_bytes();
+            assert_eq!(check(&encoded).is_ok(), is_usable, "{object}");
+            assert_eq!(level(&encoded), needed);
+            assert_eq!(object[NUMBER].is_string(), started);
+            assert_eq!(deployment_number(&object[NUMBER]).unwrap(), 3);
+        }
+    }
+
+    #[test]
+    fn the_mark_of_the_previous_release_is_read() {
+        let number = json!("12 needs an edge of release 0.3.0 or later");
+        assert_eq!(deployment_number(number).unwrap(), 12);
     }
 }

@@ -42,7 +42,6 @@ mod permission;
 pub mod portal;
 mod read;
 pub mod reference;
-pub mod release;
 pub mod rollout;
 mod rotated_keys;
 pub mod ruleset;
@@ -97,5 +96,6 @@ pub use tidegate_id::{
     ApiId, ApplicationId, EdgeId, EnvironmentId, ID_CHARACTERS_MAX, IdError, KeyId, PlanId,
     SubscriptionId, UserId,
 };
+pub use tidegate_release as release;
 pub use validate::{ListenerClaim, deployable, listener_claims, validate_api};
 pub use violation::{Notice, Violation};

@@ -14,7 +14,6 @@ pub mod integration;
 pub mod kafka;
 pub mod limits;
 pub mod messages;
-mod new_settings;
 pub mod observability;
 mod registry;
 pub mod resources;
@@ -37,15 +36,14 @@ pub use applies::{describe_applies, has_effect};
 pub use compile::{StepLocation, StepWrapper, compile_steps, compile_wrapped_steps, denies_access};
 pub use configuration::normalized;
 pub use limits::stated_budgets::{StatedBudget, stated_budgets};
-pub use new_settings::{policies_with_new_settings, policy_with_new_setting};
 pub use registry::{POLICIES, SECURITY_KINDS, SecurityKind, find, find_security, plugin_schemas};
 pub use support::environment::required_text;
 pub use support::url_component::encode_url_component;
 pub use tidegate_policy::{ApiTypes, CallerUse, Placement};
 pub use tidegate_policy::{Keywords, resolved};
 pub use validate::{
-    ExpandedCheck, SharedFlows, Verdict, avoidable_topics, check_alone, check_expanded,
-    expression_notices, expression_variables, identifying_steps, listener_paths, phases,
-    resource_types, selector_with_listener_path, undeployable, undeployable_asset, validate_api,
-    validate_asset,
+    ExpandedCheck, LATER_VARIABLES, LaterVariable, SharedFlows, Verdict, avoidable_topics,
+    check_alone, check_expanded, expression_notices, expression_variables, identifying_steps,
+    listener_paths, phases, resource_types, selector_with_listener_path, undeployable,
+    undeployable_asset, validate_api, validate_asset,
 };

@@ -22,8 +22,6 @@ pub enum Check<C> {
     Support(fn(&C) -> Option<ConfigError>),
     /// Judges the step where it runs. Edges read only its `protection` and `keys`, so a new rule stops no deployed API.
     Placement(fn(&C, &Placement<'_>, &mut StepReport)),
-    /// Returns whether the step has a setting that edges of 0.2.0 would ignore or misread. They then reject its deployment.
-    NewSetting(fn(&C) -> bool),
     /// Returns what the step allows in a phase, so that a change which lowers it is reported.
     Limits(fn(&C, Phase) -> Vec<StatedLimit>),
 }

@@ -258,9 +258,6 @@ pub trait RegisteredPolicy: Send + Sync {
     /// configurations are left to [`RegisteredPolicy::compile`].
     fn undeployable(&self, config: &Value) -> Option<ConfigError>;
 
-    /// Runs its [`Check::NewSetting`].
-    fn has_new_setting(&self, config: &Value) -> bool;
-
     /// Runs its [`Check::Limits`]. An invalid configuration has none.
     fn limits(&self, config: &Value, phase: Phase) -> Vec<StatedLimit>;
 
@@ -303,20 +300,14 @@ impl<P: PolicyKind> RegisteredPolicy for P {
     fn undeployable(&self, config: &Value) -> Option<ConfigError> {
         P::CHECKS.iter().find_map(|check| match check {
             Check::Support(check) => check(&parse(config).ok()?),
-            Check::Placement(_) | Check::NewSetting(_) | Check::Limits(_) => None,
-        })
-    }
-
-    fn has_new_setting(&self, config: &Value) -> bool {
-        P::CHECKS.iter().any(|check| {
-            matches!(check, Check::NewSetting(check) if parse(config).is_ok_and(|config| check(&config)))
+            Check::Placement(_) | Check::Limits(_) => None,
         })
     }
 
     fn limits(&self, config: &Value, phase: Phase) -> Vec<StatedLimit> {
         let limits = P::CHECKS.iter().find_map(|check| match check {
             Check::Limits(limits) => Some(limits(&parse(config).ok()?, phase)),
-            Check::Support(_) | Check::Placement(_) | Check::NewSetting(_) => None,
+            Check::Support(_) | Check::Placement(_) => None,
         });
         limits.unwrap_or_default()
     }

@@ -33,6 +33,8 @@ lenient_structs! {
         pub v2_unless: Items<'a, Option<&'a str>> = "x-v2-unless",
         /// The value that behaves as a missing field does, if that is not `default`.
         pub v1_default: &'a Value = "x-v1-default",
+        /// The feature level that introduced the plugin, the field or the value.
+        pub since: Option<u64> = "x-since",
         /// The language of a text.
         pub media_type: &'a str = "contentMediaType",
         /// Whether the field can use `#secrets`.

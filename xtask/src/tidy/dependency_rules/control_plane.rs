@@ -5,7 +5,7 @@ use super::rule::{PURE, Rule};
 pub(super) const RULES: &[Rule] = &[
     Rule {
         name: "tidegate-state",
-        workspace: &["tidegate-id"],
+        workspace: &["tidegate-id", "tidegate-release"],
         never: PURE,
     },
     Rule {

@@ -7,9 +7,10 @@ pub(super) const RULES: &[Rule] = &[
     leaf("tidegate-secret", PURE),
     leaf("tidegate-version", PURE),
     leaf("tidegate-id", PURE),
+    leaf("tidegate-release", PURE),
     Rule {
         name: "tidegate-model",
-        workspace: &["tidegate-id", "tidegate-secret"],
+        workspace: &["tidegate-id", "tidegate-release", "tidegate-secret"],
         never: PURE,
     },
     Rule {

@@ -14,9 +14,8 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::DeployApiRequest;
 use tidegate_state::{
-    ApiRecord, EnvironmentId, ResourceKind, RolloutSubject, StateReader, level,
+    ApiRecord, EnvironmentId, ResourceKind, RolloutSubject, StateReader,
     op::{Deploy, SetApiState},
-    query,
 };
 use tidegate_telemetry::clock::now_ms;
 
@@ -201,8 +200,7 @@ pub fn deployment(
     let object = ApiObject {
         id,
         environment: environment.to_string(),
-        enforces_tenants: has_ignorable_tenants(&definition)
-            && query::feature_level(groups.state)? >= level::EDGE_REQUIREMENTS,
+        enforces_tenants: has_ignorable_tenants(&definition),
         definition,
         started: record.started,
         deployment_number: number,

@@ -13,7 +13,7 @@ use tidegate_model::{
     access::{Action, Permission},
     validate::{ListenerClaim, check_api, listener_claims},
 };
-use tidegate_state::{ApiId, ApiRecord, EnvironmentId, ResourceKind, level, op::PutApi, query};
+use tidegate_state::{ApiId, ApiRecord, EnvironmentId, ResourceKind, op::PutApi, query};
 
 use super::closed_plans::ClosedPlans;
 use crate::{assets::Groups, claims, claims::listener_fields};
@@ -49,16 +49,11 @@ pub fn check(
         closed = ClosedPlans::of(&stored.value)?;
     }
     let notices = closed.enforce(&mut document);
-    let level = query::feature_level(groups.state)?;
     let checked = check_content(groups, principal, document, started, batch_claims)?;
     Ok(checked.map(|mut checked| {
         checked.notices.extend(notices);
-        if level >= level::CLOSED_PLANS {
-            checked.record.removed_closed_plans = closed.missing_from(&checked.document);
-        }
-        if level >= level::DRAFT_CLOSINGS {
-            checked.record.draft_closed_plan_ids = closed.reversible_in(&checked.document);
-        }
+        checked.record.removed_closed_plans = closed.missing_from(&checked.document);
+        checked.record.draft_closed_plan_ids = closed.reversible_in(&checked.document);
         checked
     }))
 }

@@ -5,7 +5,7 @@ use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, lookup};
 use tidegate_model::{
     ApiObject, Messaging, api::GroupScope, lenient::Lenient as _, outline::Outline,
 };
-use tidegate_state::{Op, StateReader, level, query};
+use tidegate_state::{Op, StateReader};
 
 use crate::deployments::object_bytes;
 
@@ -24,8 +24,7 @@ fn add_messaging(state: &dyn StateReader, ops: &mut [Op]) -> Result<(), AdminErr
         let Op::Deploy(op) = op else { continue };
         let object: ApiObject<Value> = serde_json::from_slice(&op.object)
             .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
-        // An older node would drop it when it starts or stops the API.
-        if !is_message_api(&object) || query::feature_level(state)? < level::GROUP_SCOPES {
+        if !is_message_api(&object) {
             continue;
         }
         let before = lookup::newest_object(state, &op.environment, &op.api_id)?;

@@ -20,7 +20,6 @@ mod redact;
 mod render;
 mod rights;
 mod rollback;
-pub mod routing_level;
 mod search;
 mod search_filter;
 mod service;

@@ -86,7 +86,7 @@ impl Target {
                 edge.tags.iter().cloned().collect(),
             )
             .with_tenant(&edge.tenant);
-            deployments::follows_waves(edge, &self.subject) && labels.first_wave(waves).is_some()
+            labels.first_wave(waves).is_some()
         })
     }
 }

@@ -12,7 +12,7 @@ use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
 use tidegate_model::{ApiObject, ErrorCode, Notice, NoticeCode};
 use tidegate_state::{
     ApiRecord, DeploymentRecord, EnvironmentId, PlanId, RolloutSubject, StateReader,
-    SubscriptionRecord, level, op::Deploy, query,
+    SubscriptionRecord, op::Deploy, query,
 };
 
 use super::{
@@ -194,15 +194,13 @@ fn restored_draft(
         let code = ErrorCode::NameTaken;
         return Err(AdminError::Exists { code, message });
     }
-    if query::feature_level(state)? >= level::CLOSED_PLANS {
-        let mut closed: Vec<_> = withdrawn.into_iter().map(PlanId::unchecked).collect();
-        closed.extend_from_slice(&stored.value.rolled_back_plan_ids);
-        closed.extend_from_slice(&stored.value.draft_closed_plan_ids);
-        let plans = plans_of(&checked.document).iter();
-        let plans = plans.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
-        let ids = plans.filter_map(plan_id).map(PlanId::unchecked);
-        checked.record.rolled_back_plan_ids = ids.filter(|id| closed.contains(id)).collect();
-    }
+    let mut closed: Vec<_> = withdrawn.into_iter().map(PlanId::unchecked).collect();
+    closed.extend_from_slice(&stored.value.rolled_back_plan_ids);
+    closed.extend_from_slice(&stored.value.draft_closed_plan_ids);
+    let plans = plans_of(&checked.document).iter();
+    let plans = plans.filter(|plan| PlanStage::of(plan) == PlanStage::Closed);
+    let ids = plans.filter_map(plan_id).map(PlanId::unchecked);
+    checked.record.rolled_back_plan_ids = ids.filter(|id| closed.contains(id)).collect();
     let mut write = PreparedWrite {
         response: stored.value.id.to_string().into(),
         ..PreparedWrite::default()

@@ -1,7 +1,6 @@
 //! What the deployments of APIs and of assets share: their history, their strategy and their rejections.
 
-mod draft_level;
-mod edge_requirements;
+mod feature_levels;
 mod history;
 mod object;
 mod render;
@@ -12,8 +11,7 @@ mod subject;
 mod withdrawn;
 
 pub use self::{
-    draft_level::DraftLevel,
-    edge_requirements::{EdgeRequirements, new_settings},
+    feature_levels::FeatureLevels,
     history::historic_document,
     render::deployment,
     secret_rejections::refresh_secret_rejections,
@@ -26,6 +24,6 @@ pub(crate) use self::{
     history::{History, deployments},
     object::object_bytes,
     render::rejection,
-    strategy::{follows_waves, stage_asset, withdrawn_keyless_plans},
+    strategy::{stage_asset, withdrawn_keyless_plans},
     withdrawn::ACTOR,
 };

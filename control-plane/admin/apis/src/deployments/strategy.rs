@@ -2,16 +2,16 @@
 
 use serde_json::{Map, Value, json};
 use tidegate_control_access::{ENVIRONMENTS, decode};
-use tidegate_control_admin_core::{AdminError, lookup, resource::check_level};
+use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_control_distribution::rollouts::Rollout;
 use tidegate_model::{
     Api, ApiObject, ErrorCode,
     api::{Plan, SecurityKind},
     rollout::Strategy,
 };
-use tidegate_proto::{admin::v1::RolloutStrategy, raft::v1::PeerEdge};
+use tidegate_proto::admin::v1::RolloutStrategy;
 use tidegate_state::{
-    Collection as _, EnvironmentId, Op, RolloutSubject, StateReader, level,
+    Collection as _, EnvironmentId, Op, RolloutSubject, StateReader,
     op::{Deploy, DeployAsset},
     query,
 };
@@ -65,19 +65,6 @@ pub fn stage(
     if matches!(choice, StrategyChoice::Default) && !withdrawn_keyless_plans(&old, &new).is_empty()
     {
         return Ok(vec![deploy.into()]);
-    }
-    // An older node would ignore `is_candidate`, and stop at the document.
-    let (needed, level) = (level::ROLLOUTS, query::feature_level(state)?);
-    if level < needed {
-        let message = format!("rollouts need feature level {needed}, the cluster has {level}");
-        return Err(AdminError::precondition(ErrorCode::FeatureLevel, message));
-    }
-    if strategy.allow_failures || strategy.allow_client_errors {
-        check_level(
-            state,
-            "allowing failures or client errors",
-            level::OWNERSHIP,
-        )?;
     }
     let source = "/services/dynamicProperty";
     if old.definition.pointer(source) != new.definition.pointer(source) {
@@ -136,7 +123,6 @@ pub(crate) fn stage_asset(
     let Some(old) = old.filter(|old| old.value.is_deployed) else {
         return Ok(vec![deploy.into()]);
     };
-    check_level(state, "a rollout of an asset", level::ASSET_ROLLOUTS)?;
     if old.value.has_dynamic_values || deploy.has_dynamic_values {
         let message = "the dictionary is dynamic, and fetched values reach all edges at once: deploy it without --waves";
         return Err(AdminError::precondition(
@@ -229,11 +215,4 @@ fn requested_fields(requested: &RolloutStrategy) -> impl Iterator<Item = (String
     ];
     let set = fields.into_iter().filter(|(_, value)| !value.is_null());
     set.map(|(name, value)| (name.to_owned(), value))
-}
-
-/// Returns whether the release of an edge knows the waves of `subject`.
-pub(crate) fn follows_waves(edge: &PeerEdge, subject: &RolloutSubject) -> bool {
-    subject
-        .asset
-        .map_or(edge.follows_waves, |_| edge.follows_asset_waves)
 }

@@ -2,12 +2,11 @@
 
 use tidegate_control_admin_core::{
     AdminError, ENVIRONMENT_DEFAULT, PreparedWrite, asset_kinds::stored_kind, lookup, paging,
-    resource::check_level,
 };
 use tidegate_model::{ErrorCode, Kind, asset::AssetKind};
 use tidegate_state::{
-    Applications, Collection, EnvironmentId, ResourceKind, StateReader, level,
-    op::DeleteEnvironment, query,
+    Applications, Collection, EnvironmentId, ResourceKind, StateReader, op::DeleteEnvironment,
+    query,
 };
 use tidegate_telemetry::clock::now_ms;
 
@@ -23,11 +22,6 @@ pub(super) fn prepare(
             format!("the environment {id} cannot be deleted"),
         ));
     }
-    check_level(
-        state,
-        "deleting an environment",
-        level::ENVIRONMENT_DELETION,
-    )?;
     let left = contents(state, id)?;
     if !left.is_empty() {
         let message = format!(

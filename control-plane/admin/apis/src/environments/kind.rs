@@ -1,21 +1,19 @@
 //! The kind `Environment`: the settings of an environment. Applying it creates the environment.
 
 use serde_json::{Value, json};
-use tidegate_control_access::{ENVIRONMENTS, Target, decode};
+use tidegate_control_access::{ENVIRONMENTS, Target};
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
     authorization::{Check, KindRules},
-    resource::{check_level, plain::PlainHooks},
+    resource::plain::PlainHooks,
 };
 use tidegate_control_auth::random_hex;
 use tidegate_model::{
     Violation,
-    access::{Action, ENVIRONMENT, Permission, reviewers},
+    access::{Action, ENVIRONMENT, Permission},
     document::PlainKind,
 };
-use tidegate_state::{
-    Collection as _, DocumentRecord, EnvironmentId, Op, StateReader, level, query,
-};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, Op, StateReader, query};
 
 use super::{create, delete};
 
@@ -24,10 +22,6 @@ pub struct Environments;
 impl PlainHooks for Environments {
     fn definition(&self) -> &'static PlainKind {
         &ENVIRONMENT
-    }
-
-    fn level(&self) -> u32 {
-        ENVIRONMENTS.level
     }
 
     fn id_of(&self, name: &str) -> Result<Option<String>, Violation> {
@@ -53,20 +47,6 @@ impl PlainHooks for Environments {
         _before: Option<&DocumentRecord>,
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
-        if !reviewers(&decode(record)?).is_empty() {
-            check_level(state, "a list of reviewers", level::OWNERSHIP)?;
-        }
-        let settings: Value = decode(record)?;
-        if ["allowFailures", "allowClientErrors"]
-            .iter()
-            .any(|field| settings["rollout"].get(field).is_some())
-        {
-            check_level(
-                state,
-                "allowing failures or client errors",
-                level::OWNERSHIP,
-            )?;
-        }
         if query::environment(state, &EnvironmentId::unchecked(&record.id))?.is_none() {
             let created = create::prepare(
                 state,

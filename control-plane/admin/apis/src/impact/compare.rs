@@ -8,12 +8,8 @@ use tidegate_control_admin_core::{
     impact::ImpactScope, lookup,
 };
 use tidegate_impact::{Change, ClosedPlan, Finding, FindingKind, Subject, impact, restart_impact};
-use tidegate_model::{
-    ApiObject, deployed_part::deployed_part, ignored_tenants::remove_ignorable_tenants,
-};
-use tidegate_state::{
-    ApiRecord, EnvironmentId, RolloutSubject, StateReader, level, op::Deploy, query,
-};
+use tidegate_model::{ApiObject, deployed_part::deployed_part};
+use tidegate_state::{ApiRecord, EnvironmentId, RolloutSubject, StateReader, op::Deploy, query};
 
 use super::versions::{Definition, Edges, SharedAssets, Version};
 
@@ -116,12 +112,8 @@ impl Comparison<'_> {
         let Some(draft) = change.draft.filter(|_| self.scope.includes_drafts) else {
             return Ok(None);
         };
-        let mut document = deployed_part(&lookup::document(draft)?);
-        if query::feature_level(self.state)? < level::EDGE_REQUIREMENTS {
-            remove_ignorable_tenants(&mut document);
-        }
         Ok(Some(Definition {
-            document,
+            document: deployed_part(&lookup::document(draft)?),
             groups: draft.groups.iter().cloned().collect(),
             references: BTreeMap::new(),
         }))

@@ -8,8 +8,8 @@ use tidegate_control_access::{MEMBERSHIPS, Member, Membership, Principal, Target
 use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, write::Notices};
 use tidegate_model::{ApiObject, Kind, Notice, NoticeCode, access::PRIMARY_OWNER};
 use tidegate_state::{
-    ApiId, AssetSharing, Collection as _, EnvironmentId, Op, StateReader, UserId, level,
-    op::PutAsset, query,
+    ApiId, AssetSharing, Collection as _, EnvironmentId, Op, StateReader, UserId, op::PutAsset,
+    query,
 };
 
 use super::write::Write;
@@ -64,7 +64,7 @@ pub(crate) fn add_owners(
     for op in &mut *ops {
         if let Op::Deploy(op) = op {
             let group = match named.get(&Target::api(&op.environment, &op.api_id)) {
-                Some(owner) => group_of(state, owner.clone())?,
+                Some(owner) => group_of(owner.clone()),
                 None => owner_group(state, &op.environment, &op.api_id)?,
             };
             op.object = with_owner_group(op.object.clone(), group)?;
@@ -109,7 +109,7 @@ fn set_sharing(
         return Ok(None);
     }
     let target = Target::asset(record.kind(), environment, &record.id);
-    if target.is_none() || query::feature_level(state)? < level::OWNERSHIP {
+    if target.is_none() {
         return Ok(None);
     }
     record.set_sharing(
@@ -131,19 +131,14 @@ pub fn owner_group(
     api: &ApiId,
 ) -> Result<Option<String>, AdminError> {
     let owner = Membership::primary_owner(state, &Target::api(environment, api))?;
-    owner.map_or(Ok(None), |(owner, _)| group_of(state, owner))
+    Ok(owner.and_then(|(owner, _)| group_of(owner)))
 }
 
-fn group_of(state: &dyn StateReader, owner: Membership) -> Result<Option<String>, AdminError> {
-    Ok(match owner.member {
-        // An older node would drop it when it starts or stops the API.
-        Member::Group(name)
-            if !owner.is_received && query::feature_level(state)? >= level::OWNERSHIP =>
-        {
-            Some(name)
-        }
+fn group_of(owner: Membership) -> Option<String> {
+    match owner.member {
+        Member::Group(name) if !owner.is_received => Some(name),
         _ => None,
-    })
+    }
 }
 
 /// Adds the owning group, if any, to the published object of an API.

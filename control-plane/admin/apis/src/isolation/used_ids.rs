@@ -7,15 +7,11 @@ use tidegate_model::Kind;
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader,
     audit::{self, Subject},
-    level, query,
+    query,
 };
 
 /// Empty documents. They are global, because the name of an environment can be used again too.
-const USED_IDS: Documents<'static> = Documents {
-    kind: Kind::UsedId.name(),
-    level: level::OWNERSHIP,
-    is_global: true,
-};
+const USED_IDS: Documents<'static> = Documents::global(Kind::UsedId.name());
 
 /// The write rule that records them.
 pub struct UsedIds;
@@ -63,7 +59,7 @@ pub(crate) fn record_used_ids(state: &dyn StateReader, ops: &[Op]) -> Result<Vec
             }
             _ => continue,
         };
-        if query::feature_level(state)? >= level::OWNERSHIP && !was_used(state, &target)? {
+        if !was_used(state, &target)? {
             let record = DocumentRecord {
                 id: target.digest(),
                 name: target.digest(),

@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_auth::Deadline;
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{ObjectKind, release::numbers};
+use tidegate_model::ObjectKind;
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{StateReader, query};
 use tokio::time::timeout_at;
@@ -57,27 +57,6 @@ impl Edges {
         state: &dyn StateReader,
         change: &ClusterChange,
     ) -> Result<Vec<&PeerEdge>, AdminError> {
-        let mut edges = self.serving(state, change)?;
-        edges.retain(|edge| change.switch.moves(&edge.tenant));
-        Ok(edges)
-    }
-
-    /// Returns the IDs of those before 0.3.0, which do not report their tenant.
-    pub(super) fn older(
-        &self,
-        state: &dyn StateReader,
-        change: &ClusterChange,
-    ) -> Result<BTreeSet<String>, AdminError> {
-        let mut edges = self.serving(state, change)?;
-        edges.retain(|edge| edge.connected && numbers(&edge.version) < numbers("0.3.0"));
-        Ok(edges.iter().map(|edge| edge.edge_id.clone()).collect())
-    }
-
-    fn serving(
-        &self,
-        state: &dyn StateReader,
-        change: &ClusterChange,
-    ) -> Result<Vec<&PeerEdge>, AdminError> {
         let live = query::live(
             state,
             &change.environment,
@@ -86,7 +65,11 @@ impl Edges {
         )?;
         let entitlement = live.map(|live| Entitlement::new(&change.environment, live.value));
         Ok(Vec::from_iter(self.listed.iter().filter(|edge| {
-            !edge.stopping && entitlement.as_ref().is_some_and(|it| it.includes(edge))
+            !edge.stopping
+                && entitlement
+                    .as_ref()
+                    .is_some_and(|entitlement| entitlement.includes(edge))
+                && change.switch.moves(&edge.tenant)
         })))
     }
 

@@ -4,7 +4,7 @@ use tidegate_control_admin_core::{AdminError, PendingWrite, entitlement::Entitle
 use tidegate_control_distribution::rollouts::{Rollout, TenantWaves};
 use tidegate_model::{ErrorCode, Kind, Notice, NoticeCode, rollout::WaveSpec};
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{Op, RolloutSubject, level, op::Deploy, query};
+use tidegate_state::{Op, RolloutSubject, op::Deploy};
 
 use crate::assets::ClusterChange;
 
@@ -56,12 +56,11 @@ pub(super) fn keep_tenants_whole(
 fn require_in_waves(deploy: &Deploy, moving: &[&PeerEdge]) -> Result<(), AdminError> {
     let entitlement = Entitlement::of_deployment(deploy);
     let mut connected = moving.iter().filter(|edge| edge.connected);
-    let Some(edge) = connected.find(|edge| !edge.follows_waves || !entitlement.includes(edge))
-    else {
+    let Some(edge) = connected.find(|edge| !entitlement.includes(edge)) else {
         return Ok(());
     };
     let message = format!(
-        "the edge {} is too old for waves or lacks the new sharding tags, and would keep the old Kafka cluster: deploy \
+        "the edge {} lacks the new sharding tags, and would keep the old Kafka cluster: deploy \
          this change with `tidegate deploy --no-waves`",
         edge.edge_id
     );
@@ -76,7 +75,7 @@ fn select_by_tenant(
     change: &ClusterChange,
 ) -> Result<(), AdminError> {
     let groups = change.switch.tenant_groups();
-    let is_one_wave = groups.is_empty() || query::feature_level(write.state)? < level::TENANT_WAVES;
+    let is_one_wave = groups.is_empty();
     for op in &mut write.prepared.ops {
         if let Op::PutDocument(put) = &*op
             && Rollout::subject(&put.kind, &put.record.id).as_ref() == Some(&change.cause)

@@ -10,17 +10,13 @@ use tidegate_control_admin_core::{AdminError, environment_settings::EnvironmentS
 use tidegate_model::{Kind, access::reviewers};
 use tidegate_state::{
     ApiId, ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, Op, Resource,
-    ResourceKind, StateReader, UserId, key, level,
+    ResourceKind, StateReader, UserId, key,
 };
 
 use super::groups::{self, Versions};
 
 /// By the ID of their API, which owns them.
-pub const REVIEWS: Documents<'static> = Documents {
-    kind: Kind::Review.name(),
-    level: level::USERS,
-    is_global: false,
-};
+pub const REVIEWS: Documents<'static> = Documents::new(Kind::Review.name());
 
 /// The states of Gravitee APIM 4.6.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -9,7 +9,7 @@ use tidegate_control_distribution::{
     rollouts::{Change, Controller, Figures, Rollout, Status, UNLISTED_WAIT},
 };
 use tidegate_proto::report::v1::RolloutCounts;
-use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, level, query};
+use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, query};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::{Instant, sleep};
 
@@ -210,9 +210,7 @@ async fn write_figures(store: &Store, (environment, subject, number): Key, figur
     let prepare = move |state: &dyn StateReader| {
         let mut write = PreparedWrite::default();
         let stored = Rollout::read(state, &environment, &subject)?;
-        if stored.is_some_and(|stored| stored.value.deployment == number)
-            && query::feature_level(state)? >= level::MONITORING
-        {
+        if stored.is_some_and(|stored| stored.value.deployment == number) {
             write.ops.push(figures.put_op(&environment, &subject));
         }
         Ok(write)

@@ -24,8 +24,6 @@ use tidegate_state::{EnvironmentId, Resource, RolloutSubject, StateReader, query
 use tidegate_sync::waves::EdgeLabels;
 use tokio::time::Instant;
 
-use crate::deployments::follows_waves;
-
 /// Time for all queries of one round.
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);
 const QUERIES_MAX: usize = 64;
@@ -134,7 +132,6 @@ impl EdgeList {
             for rollout in entitled {
                 let (hash, revision) = (&rollout.candidate_hash, rollout.revision);
                 let mut found = RolloutEdge::new(edge, labels.clone(), hash, revision);
-                found.follows_waves = follows_waves(edge, &rollout.subject);
                 if is_revoked {
                     found.presence = Presence::Left;
                 }

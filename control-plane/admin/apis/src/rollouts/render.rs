@@ -73,10 +73,6 @@ pub(super) fn details(
         } += 1;
         let detail = match state {
             State::Rejecting => edge.rejection.clone().unwrap_or_default(),
-            State::Old if !edge.follows_waves && !stored.value.status.is_finished() => {
-                "its release does not follow these waves: it gets the new version when the rollout completes"
-                    .into()
-            }
             _ => String::new(),
         };
         listed.push(proto::RolloutEdge {

@@ -5,15 +5,10 @@ use serde_json::json;
 use tidegate_control_access::{Target, decode};
 use tidegate_control_admin_core::{AdminError, PreparedWrite, mint};
 use tidegate_model::Kind;
-use tidegate_state::{
-    Collection as _, DocumentRecord, Documents, EnvironmentId, StateReader, level, query,
-};
+use tidegate_state::{Collection as _, DocumentRecord, Documents, EnvironmentId, StateReader};
 
-pub(super) const APPLIED_MANIFESTS: Documents<'static> = Documents {
-    kind: Kind::AppliedManifest.name(),
-    level: level::APPLIED_MANIFESTS,
-    is_global: false,
-};
+pub(super) const APPLIED_MANIFESTS: Documents<'static> =
+    Documents::new(Kind::AppliedManifest.name());
 
 /// The stored record that a manifest was applied.
 #[derive(PartialEq, Eq, Serialize, Deserialize)]
@@ -91,7 +86,7 @@ impl AppliedManifest {
         Ok(stored.is_some())
     }
 
-    /// Prepares storing it, unless it is unchanged or the feature level is too low. It is deleted with any of `owners`.
+    /// Prepares storing it, unless it is unchanged. It is deleted with any of `owners`.
     pub(super) fn store(
         &self,
         state: &dyn StateReader,
@@ -108,9 +103,7 @@ impl AppliedManifest {
             owners: owners.iter().map(Target::resource_key).collect(),
         };
         let mut write = PreparedWrite::default();
-        if stored.is_none_or(|stored| stored.value != record)
-            && query::feature_level(state)? >= APPLIED_MANIFESTS.level
-        {
+        if stored.is_none_or(|stored| stored.value != record) {
             write
                 .ops
                 .push(APPLIED_MANIFESTS.put_op(environment, record));

@@ -19,7 +19,7 @@ use tidegate_model::{
         default_api_role,
     },
 };
-use tidegate_state::{Collection as _, EnvironmentId, StateReader, UserId, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader, UserId};
 
 /// The memberships that one definition asks for.
 #[derive(Debug, Default)]
@@ -74,7 +74,6 @@ impl Import {
         let is_admin = principal
             .rights(&Target::in_environment(environment))?
             .is_admin();
-        let has_owners = query::feature_level(state)? >= level::OWNERSHIP;
         // The deployed definition may list members who have been removed since.
         self.users.clear();
         self.groups.clear();
@@ -104,7 +103,6 @@ impl Import {
             // An administrator of the original's environment can give it to any group.
             if membership.is_primary_owner()
                 && matches!(membership.member, Member::Group(_))
-                && has_owners
                 && !is_admin
                 && !principal.is(&membership.member)
             {

@@ -14,7 +14,7 @@ use tidegate_proto::admin::v1::{
 };
 use tidegate_sealing::SealingKey;
 use tidegate_state::{
-    EnvironmentId, MemoryState, Op, Reply, Txn, level,
+    EnvironmentId, MemoryState, Op, Reply, Txn,
     op::{PutCluster, PutEnvironment, SetFeatureLevel},
 };
 
@@ -35,7 +35,7 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn at_level(level: u32) -> Self {
+    fn new() -> Self {
         let mut cluster = Self {
             state: MemoryState::new(),
             index: 0,
@@ -46,7 +46,7 @@ impl Cluster {
                 trust_domain: "domain".into(),
                 epoch: 1,
             }),
-            SetFeatureLevel { level }.into(),
+            SetFeatureLevel::SUPPORTED.into(),
             Op::from(PutEnvironment {
                 id: ENV.clone(),
                 api_key_pepper: vec![7; 32].into(),
@@ -57,10 +57,6 @@ impl Cluster {
             ..PreparedWrite::default()
         });
         cluster
-    }
-
-    fn new() -> Self {
-        Self::at_level(level::DOCUMENTS)
     }
 
     fn commit(&mut self, decision: PreparedWrite) -> Reply {
@@ -297,12 +293,4 @@ fn a_new_reference_and_a_deletion_conflict_in_either_order() {
         assert!(matches!(cluster.commit(first), Reply::Done { .. }));
         assert!(matches!(cluster.commit(second), Reply::Conflict { .. }));
     }
-}
-
-#[test]
-fn nothing_is_proposed_below_the_feature_level_of_the_kind() {
-    let cluster = Cluster::at_level(level::DOCUMENTS - 1);
-    let record = CATEGORIES.record("id", "name", &mut json!({})).unwrap();
-    let created = resource::create(&cluster.state, ENV, CATEGORIES, &record);
-    assert_eq!(error_code(created), "FEATURE_LEVEL");
 }

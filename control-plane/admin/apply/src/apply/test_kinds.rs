@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{
     },
 };
 use tidegate_model::{ErrorCode, Kind, Violation, document::PlainKind};
-use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader, level};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader};
 
 pub(crate) const CATEGORIES: Plain = Plain(&TestCategories);
 pub(crate) const DASHBOARDS: Plain = Plain(&TestDashboards);
@@ -26,10 +26,6 @@ impl PlainHooks for TestCategories {
             kind: Kind::Category,
             validate: |_spec| Vec::new(),
         }
-    }
-
-    fn level(&self) -> u32 {
-        level::DOCUMENTS
     }
 
     fn on_delete(
@@ -67,10 +63,6 @@ impl PlainHooks for TestDashboards {
                 _ => vec![Violation::new("category", "", "the id of a category")],
             },
         }
-    }
-
-    fn level(&self) -> u32 {
-        level::DOCUMENTS
     }
 
     fn keys(&self, canonical: &Value) -> Vec<String> {

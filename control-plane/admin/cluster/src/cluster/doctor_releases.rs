@@ -4,12 +4,8 @@ use std::collections::BTreeMap;
 
 use tidegate_model::{FindingCode, release::numbers};
 use tidegate_proto::admin::v1::{Finding, Member, finding::Severity};
-use tidegate_state::level;
 
 use super::doctor::{CheckContext, finding, ids, names};
-
-const OUTDATED_EFFECT: &str = "; at this feature level they end the oidc-login and MCP sessions of newer edges, and respond 503 if \
-    the organisation's flows use a new option";
 
 pub(super) fn nodes(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
     let status = context.status;
@@ -66,23 +62,15 @@ pub(super) fn edges(context: &CheckContext<'_>, found: &mut Vec<Finding>) {
         .edges
         .iter()
         .filter(|edge| edge.connected && numbers(&edge.version) < newest);
-    let is_unsupported = context.status.feature_level >= level::SESSION_KEYS
-        && older
-            .clone()
-            .any(|edge| numbers(&edge.version) < numbers("0.3.0"));
-    let (severity, effect) = match is_unsupported {
-        true => (Severity::Warning, OUTDATED_EFFECT),
-        false => (Severity::Notice, ""),
-    };
     let older = Vec::from_iter(older.map(|edge| format!("{} ({})", edge.edge_id, edge.version)));
     if !older.is_empty() {
         let message = format!(
-            "edges run an older release than the nodes: {}{effect}",
+            "edges run an older release than the nodes: {}",
             names(older.iter().map(String::as_str))
         );
         let remedy = "upgrade them, relays first; to list all versions: tidegate edges";
         found.push(finding(
-            severity,
+            Severity::Notice,
             FindingCode::EdgesOutdated,
             message,
             remedy,

@@ -10,9 +10,9 @@ use tidegate_proto::admin::v1::{Finding, finding::Severity};
 use tidegate_state::{StateReader, query};
 
 use super::doctor::{finding, names};
-use crate::tenants::{apis_with_ignored_tenants, apis_without_producer_tags};
+use crate::tenants::apis_with_ignored_tenants;
 
-pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 5], AdminError> {
+pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 4], AdminError> {
     let (mut apis, mut reads, mut movable) = (Vec::new(), Vec::new(), Vec::new());
     let mut ignoring = Vec::new();
     for environment in query::environments(state, None, query::PAGE_MAX)?.items {
@@ -47,14 +47,8 @@ pub(super) fn check(state: &dyn StateReader) -> Result<[Option<Finding>; 5], Adm
         warning(
             FindingCode::TenantsIgnored,
             ignoring,
-            "edges of all tenants serve these Kafka APIs, whose `tenants` count from their next deployment at feature level 7",
+            "edges of all tenants serve these Kafka APIs, whose `tenants` count from their next deployment",
             "check or remove `tenants`, and run `tidegate deploy`",
-        ),
-        warning(
-            FindingCode::ProducerTagsOff,
-            apis_without_producer_tags(state)?,
-            "producer tags are off, so a switch of clusters can lose the records of a transaction in these Kafka APIs",
-            "tags turn on within a minute once no edge is older than 0.3.0 and `tidegate cluster raise-level` has run",
         ),
         (!movable.is_empty()).then(|| {
             let apis = names(movable.iter().map(String::as_str));

@@ -13,9 +13,7 @@ use tidegate_proto::{
     admin::v1::{Member, MembersResponse},
     raft::v1::NodeDescription,
 };
-use tidegate_state::{
-    NodeRecord, Op, StateReader, Txn, audit::AuditEntry, level, op::PutNode, query,
-};
+use tidegate_state::{NodeRecord, Op, StateReader, Txn, audit::AuditEntry, op::PutNode, query};
 use tidegate_telemetry::clock::now_ms;
 
 use super::service::ClusterService;
@@ -214,45 +212,38 @@ impl ClusterService {
         successor: Option<u64>,
     ) -> Result<(), AdminError> {
         let consensus = self.store.consensus();
-        let cluster_level = query::feature_level(&consensus.state())?;
-        // An older cluster has no node records; its operators must avoid reusing IDs themselves.
-        if cluster_level >= level::NODE_RECORDS {
-            let address = node.as_ref().map(|it| it.raft_address.clone());
-            let record = NodeRecord {
-                id,
-                is_removed: true,
-                removed_address: address
-                    .clone()
-                    .filter(|_| cluster_level >= level::REMOVED_ADDRESSES)
-                    .unwrap_or_default(),
-                ..NodeRecord::default()
-            };
-            let (verb, ids) = match successor {
-                Some(new) => (Verb::Replaced, format!("{id},{new}")),
-                None => (Verb::Removed, id.to_string()),
-            };
-            let entry = AuditEntry {
-                event: AuditEvent::Of(Kind::Node, verb).to_string(),
-                kind: Kind::Node.to_string(),
-                id: ids,
-                name: address.unwrap_or_default(),
-                ..AuditEntry::default()
-            };
-            let (settings, details) = (self.store.audit_settings(), serde_json::json!({}));
-            let audit = action_op(&consensus.state(), call, settings, entry, details)?;
-            let txn = Txn {
-                actor: call.actor(),
-                time_ms: now_ms(),
-                ops: std::iter::once(Op::from(PutNode { record }))
-                    .chain(audit)
-                    .collect(),
-                uses_reserve: true,
-                ..Txn::default()
-            };
-            // Propose without reading first: if this is the removed node, it no longer receives
-            // entries.
-            consensus.propose(txn, call.deadline.remaining()).await?;
-        }
+        let address = node.as_ref().map(|it| it.raft_address.clone());
+        let record = NodeRecord {
+            id,
+            is_removed: true,
+            removed_address: address.clone().unwrap_or_default(),
+            ..NodeRecord::default()
+        };
+        let (verb, ids) = match successor {
+            Some(new) => (Verb::Replaced, format!("{id},{new}")),
+            None => (Verb::Removed, id.to_string()),
+        };
+        let entry = AuditEntry {
+            event: AuditEvent::Of(Kind::Node, verb).to_string(),
+            kind: Kind::Node.to_string(),
+            id: ids,
+            name: address.unwrap_or_default(),
+            ..AuditEntry::default()
+        };
+        let (settings, details) = (self.store.audit_settings(), serde_json::json!({}));
+        let audit = action_op(&consensus.state(), call, settings, entry, details)?;
+        let txn = Txn {
+            actor: call.actor(),
+            time_ms: now_ms(),
+            ops: std::iter::once(Op::from(PutNode { record }))
+                .chain(audit)
+                .collect(),
+            uses_reserve: true,
+            ..Txn::default()
+        };
+        // Propose without reading first: if this is the removed node, it no longer receives
+        // entries.
+        consensus.propose(txn, call.deadline.remaining()).await?;
         if let Some(node) = node
             && let Err(error) = self.store.consensus().notify_removed(&node).await
         {
@@ -324,11 +315,6 @@ fn check_joinable(state: &dyn StateReader, node: &NodeDescription) -> Result<(),
         );
         return reject(ErrorCode::NodeTooOld, message);
     }
-    if cluster.feature_level < level::NODE_RECORDS {
-        let message =
-            "the cluster is at an older feature level: tidegate cluster raise-level first";
-        return reject(ErrorCode::FeatureLevel, message.to_owned());
-    }
     Ok(())
 }
 
@@ -343,7 +329,7 @@ mod tests {
     use super::*;
 
     /// Nodes 1 and 2 are recorded, and 2 is removed.
-    fn state(feature_level: u32) -> MemoryState {
+    fn state() -> MemoryState {
         let node = |id, is_removed| -> Op {
             let record = NodeRecord {
                 id,
@@ -358,13 +344,12 @@ mod tests {
             trust_domain: "c".to_owned(),
             epoch: 1,
         };
-        let mut ops = vec![cluster.into()];
-        if feature_level > 1 {
-            let level = SetFeatureLevel {
-                level: feature_level,
-            };
-            ops.extend([level.into(), node(1, false), node(2, true)]);
-        }
+        let ops = vec![
+            cluster.into(),
+            SetFeatureLevel::SUPPORTED.into(),
+            node(1, false),
+            node(2, true),
+        ];
         let txn = Txn {
             ops,
             ..Txn::default()
@@ -397,16 +382,16 @@ mod tests {
 
     #[test]
     fn rejects_incompatible_node_with_remedy() {
-        let check = |feature_level, change: fn(&mut NodeDescription), expected: &str| {
+        let check = |change: fn(&mut NodeDescription), expected: &str| {
             let mut node = NodeDescription {
                 node_id: 3,
                 cluster_id: "c".to_owned(),
                 incarnation: Bytes::from(vec![3; 16]),
-                feature_level: level::SUPPORTED,
+                feature_level: tidegate_state::level::SUPPORTED,
                 ..NodeDescription::default()
             };
             change(&mut node);
-            match check_joinable(&state(feature_level), &node) {
+            match check_joinable(&state(), &node) {
                 Ok(()) => assert_eq!(expected, "", "{node:?}"),
                 Err(error) => {
                     let error_text = error.to_string();
@@ -417,13 +402,11 @@ mod tests {
                 }
             }
         };
-        let level = level::SUPPORTED;
-        check(level, |_| (), "");
-        check(level, |node| node.cluster_id.clear(), "this is \"c\"");
-        check(level, |node| node.node_id = 2, "never reused");
-        check(level, |node| node.node_id = 1, "never reused");
-        check(level, |node| node.initialized = true, "empty --data-dir");
-        check(level, |node| node.feature_level = 1, "upgrade the node");
-        check(1, |_| (), "raise-level");
+        check(|_| (), "");
+        check(|node| node.cluster_id.clear(), "this is \"c\"");
+        check(|node| node.node_id = 2, "never reused");
+        check(|node| node.node_id = 1, "never reused");
+        check(|node| node.initialized = true, "empty --data-dir");
+        check(|node| node.feature_level = 1, "upgrade the node");
     }
 }

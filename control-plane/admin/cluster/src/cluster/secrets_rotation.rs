@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::json;
 use tidegate_control_admin_core::{AdminError, Call, WriteCall, audit_actions::try_record, paging};
-use tidegate_model::{ErrorCode, FindingCode, Kind, audit_event::AuditEvent, release::numbers};
+use tidegate_model::{FindingCode, Kind, audit_event::AuditEvent};
 use tidegate_proto::{
     admin::v1::{Finding, SecretsRotation, finding::Severity, secrets_rotation::Phase},
     raft::v1::PeerEdge,
@@ -18,8 +18,6 @@ use super::{
 };
 use crate::secrets::{Stored, start};
 
-/// The first release whose edges fetch rotated keys.
-const EDGE_RELEASE_MIN: &str = "0.3.0";
 const SAVE_ATTEMPTS_MAX: usize = 8;
 
 impl ClusterService {
@@ -28,11 +26,7 @@ impl ClusterService {
         call: &WriteCall,
         is_compromised: bool,
     ) -> Result<SecretsRotation, AdminError> {
-        let edges = Vec::from_iter(self.edges.list().await.into_iter().map(|(_, edge)| edge));
-        let prepare = move |state: &dyn StateReader| {
-            let write = start(state, is_compromised)?;
-            require_upgraded(&edges).map(|()| write)
-        };
+        let prepare = move |state: &dyn StateReader| start(state, is_compromised);
         let committed = self.store.write(call, prepare).await?;
         self.store.read_after(call, &committed, status).await
     }
@@ -60,19 +54,6 @@ impl ClusterService {
         }
         Err(AdminError::Contention)
     }
-}
-
-fn require_upgraded(edges: &[PeerEdge]) -> Result<(), AdminError> {
-    let older = edges
-        .iter()
-        .filter(|edge| edge.connected && numbers(&edge.version) < numbers(EDGE_RELEASE_MIN));
-    let older = names(older.map(|edge| edge.edge_id.as_str()));
-    if older.is_empty() {
-        return Ok(());
-    }
-    let message =
-        format!("edges before {EDGE_RELEASE_MIN} cannot get new keys: upgrade or revoke {older}");
-    Err(AdminError::precondition(ErrorCode::EdgesTooOld, message))
 }
 
 pub(super) fn status(state: &dyn StateReader) -> Result<SecretsRotation, AdminError> {
@@ -143,7 +124,7 @@ pub(super) fn findings(
             warn(
                 code,
                 format!("edges have not confirmed the current keys: {behind}"),
-                "upgrade them, and let them reach a node directly",
+                "let them reach a node directly",
             );
         }
     }
@@ -185,22 +166,4 @@ fn tokens_before(
             remedy,
         )
     }))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_connected_edge_of_an_older_release_prevents_a_rotation() {
-        let edge = |version: &str, connected| PeerEdge {
-            edge_id: "fra-1".to_owned(),
-            version: version.to_owned(),
-            connected,
-            ..PeerEdge::default()
-        };
-        require_upgraded(&[edge("0.3.0", true), edge("0.2.0", false)]).unwrap();
-        let error = require_upgraded(&[edge("0.2.0", true)]).unwrap_err();
-        assert!(error.to_string().contains("fra-1"), "{error}");
-    }
 }

@@ -7,13 +7,13 @@ use tidegate_control_admin_core::{
     AdminError, Call, Store, audit_actions::record_action, environment, lookup,
 };
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_control_quota::{CounterScope, GetError, Quotas};
+use tidegate_control_quota::{CounterScope, GetError, Quotas, is_uncounted};
 use tidegate_model::{ErrorCode, Kind, audit_event::AuditEvent, kind::Verb};
 use tidegate_proto::admin::v1::{
     GetQuotaRequest, ListQuotasRequest, ListQuotasResponse, Quota, ResetQuotaRequest,
     ResetQuotaResponse, quota_service_server,
 };
-use tidegate_state::{EnvironmentId, StateReader, level, query};
+use tidegate_state::{EnvironmentId, StateReader};
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
@@ -40,9 +40,8 @@ impl QuotaService {
 
     /// Names the first edges of an environment whose requests its counters lack.
     async fn uncounted_edges(&self, environment: &str) -> Vec<String> {
-        let counted = self.quotas.counted_edges();
         let omitted = self.edges.filter_map(|edge| {
-            (edge.environment == environment && counted.omits(edge)).then(|| edge.edge_id.clone())
+            (edge.environment == environment && is_uncounted(edge)).then(|| edge.edge_id.clone())
         });
         let mut omitted = omitted.await;
         omitted.sort_unstable();
@@ -169,14 +168,6 @@ impl quota_service_server::QuotaService for QuotaService {
             environment: environment.clone(),
             key: key.clone(),
         };
-        let work = |state: &dyn StateReader| Ok(query::feature_level(state)?);
-        if self.store.read(&call, work).await? < level::EXACT_QUOTA_MARKS {
-            let message = format!(
-                "a reset needs feature level {}: upgrade all nodes, then run tidegate cluster raise-level",
-                level::EXACT_QUOTA_MARKS
-            );
-            return Err(AdminError::precondition(ErrorCode::FeatureLevel, message).into());
-        }
         let before = self
             .response(&call, &key, self.quotas.reset(request))
             .await?;

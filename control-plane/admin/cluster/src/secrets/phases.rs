@@ -5,7 +5,7 @@ use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_control_auth::random_bytes;
 use tidegate_model::{ErrorCode, RotatedKeys};
 use tidegate_state::{
-    StateReader, level, query,
+    StateReader,
     record::{Generation, RotationPhase, SecretsRecord},
 };
 
@@ -21,13 +21,6 @@ pub(crate) fn start(
     state: &dyn StateReader,
     is_compromised: bool,
 ) -> Result<PreparedWrite, AdminError> {
-    if query::feature_level(state)? < level::SECRETS_ROTATION {
-        let message = format!(
-            "rotating secrets needs feature level {}: upgrade all nodes and edges, then run `tidegate cluster raise-level`",
-            level::SECRETS_ROTATION
-        );
-        return Err(AdminError::precondition(ErrorCode::FeatureLevel, message));
-    }
     let mut stored = Stored::read(state)?;
     let record = &mut stored.record;
     if record.phase() != RotationPhase::Idle && !is_compromised {

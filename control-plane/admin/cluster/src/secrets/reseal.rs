@@ -14,7 +14,7 @@ use tidegate_model::{
 use tidegate_sealing::{PropertyRef, SealingKey, webhook::Credential};
 use tidegate_state::{
     ApiRecord, Collection as _, DocumentRecord, Documents, EnvironmentId, Op, Resource,
-    ResourceKind, SigningKeyRecord, StateReader, SubscriptionRecord, key, level, op::Reseal, query,
+    ResourceKind, SigningKeyRecord, StateReader, SubscriptionRecord, key, op::Reseal, query,
 };
 
 use super::changes::Changes;
@@ -289,11 +289,7 @@ fn notifier(key: &SealingKey, id: &str, document: &Value, sealed: &str) -> Optio
 }
 
 pub(super) fn documents(kind: Kind) -> Documents<'static> {
-    Documents {
-        kind: kind.name(),
-        level: level::DOCUMENTS,
-        is_global: false,
-    }
+    Documents::new(kind.name())
 }
 
 fn object(state: &dyn StateReader, hash: &[u8]) -> Result<Bytes, AdminError> {

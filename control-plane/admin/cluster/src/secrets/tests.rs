@@ -3,14 +3,14 @@ use serde_json::{Value, json};
 use tidegate_control_admin_apis::review_state::{Review, State};
 use tidegate_control_admin_core::{
     api_key, etag,
-    testing::{Cluster, ENV, SHOP, assert_rejected},
+    testing::{Cluster, ENV, SHOP},
 };
 use tidegate_model::Kind;
 use tidegate_sealing::{PropertyRef, SealingKey, webhook::Credential};
 use tidegate_state::{
-    ApiRecord, ApplicationRecord, Applications, Collection as _, DocumentRecord, KeyRecord,
-    MemoryState, Reply, SigningSecretRecord, StateReader as _, SubscriptionRecord,
-    SubscriptionStatus, Table, Txn, WebhookRecord,
+    ApiRecord, ApplicationRecord, Applications, Collection as _, DocumentRecord, KeyRecord, Reply,
+    SigningSecretRecord, StateReader as _, SubscriptionRecord, SubscriptionStatus, Table, Txn,
+    WebhookRecord,
     op::{Deploy, PublishRouting, PutApi, PutFallback, PutSecrets, PutSubscription},
     query,
     record::RotationPhase,
@@ -248,7 +248,6 @@ fn an_api_with_a_rollout_waits() {
 
 #[test]
 fn a_key_is_accepted_before_it_is_used_and_is_never_dropped() {
-    assert_rejected(phases::start(&MemoryState::new(), false), "raise-level");
     let mut cluster = filled(&key(1));
     cluster.commit(phases::start(&cluster.state, false).unwrap());
     assert!(phases::start(&cluster.state, false).unwrap().ops.is_empty());

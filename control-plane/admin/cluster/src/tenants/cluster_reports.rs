@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use futures::{StreamExt as _, stream};
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{KnownCluster, KnownClusters, release::numbers};
+use tidegate_model::{KnownCluster, KnownClusters};
 use tidegate_proto::{
     raft::v1::PeerEdge,
     report::v1::HealthReport,
@@ -37,7 +37,7 @@ impl ClusterReports {
         let (edges, is_complete) = directory.list_checked().await;
         let (deadline, mut queries) = (Instant::now() + TIMEOUT, Vec::new());
         for (node, edge) in edges {
-            if edge.connected && numbers(&edge.version) >= numbers("0.3.0") && serves_kafka(&edge) {
+            if edge.connected && serves_kafka(&edge) {
                 queries.push(async move {
                     let query = ask::Kind::Health(HealthAsk {
                         only_clusters: true,

@@ -22,7 +22,7 @@ impl EndpointTenants {
                 path,
                 "edges of all tenants use this endpoint, as in 0.2.0",
             );
-            return Some(notice.with_remedy("Deploy the API again at feature level 7."));
+            return Some(notice.with_remedy("Deploy the API again."));
         }
         let api = Api::from_canonical(&object.definition).ok()?;
         let entitlement = Entitlement::of_deployment(op);

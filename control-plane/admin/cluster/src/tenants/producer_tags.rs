@@ -1,4 +1,4 @@
-//! Turns the [`ProducerTags`] of Kafka APIs on and off as older edges leave and join, and remembers the clusters that edges report.
+//! Turns on the [`ProducerTags`] of Kafka APIs that lack them, and remembers the clusters that edges report.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,18 +13,16 @@ use tidegate_model::{ObjectKind, ProducerTags, SwitchTimes};
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{
     ApiId, EnvironmentId, Op, Precondition, ResourceKind, StateReader, derived::DerivedIndex as _,
-    level, op::PutSwitchTimes, query,
+    op::PutSwitchTimes, query,
 };
 use tokio::time::{Instant, sleep};
 
-use super::{cluster_reports::ClusterReports, older_edges::may_serve_as_older};
+use super::cluster_reports::ClusterReports;
 
 const ACTOR: &str = "producer-tags";
 const INTERVAL: Duration = Duration::from_secs(2);
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The time that edges get to reconnect to a node that has started.
-const RECONNECT_PERIOD: Duration = Duration::from_secs(30);
 /// The most APIs in one write.
 const APIS_MAX: usize = 200;
 
@@ -40,14 +38,13 @@ struct Deployed {
 
 /// Keeps the [`SwitchTimes`] of all Kafka APIs up to date, while this node leads.
 pub async fn follow_edges(store: Store, edges: Arc<EdgeDirectory>) {
-    let started = Instant::now();
-    let mut queried = started;
+    let mut queried = Instant::now();
     loop {
         sleep(INTERVAL).await;
         if !store.consensus().status().is_leader {
             continue;
         }
-        if let Err(error) = update(&store, &edges, started, &mut queried).await {
+        if let Err(error) = update(&store, &edges, &mut queried).await {
             tracing::warn!(
                 ?error,
                 "cannot update the producer tags and clusters of Kafka APIs; trying again"
@@ -59,10 +56,9 @@ pub async fn follow_edges(store: Store, edges: Arc<EdgeDirectory>) {
 async fn update(
     store: &Store,
     edges: &EdgeDirectory,
-    started: Instant,
     queried: &mut Instant,
 ) -> Result<(), AdminError> {
-    let apis = store.read_unbounded(updatable_apis).await?;
+    let apis = store.read_unbounded(deployed_apis).await?;
     if apis.is_empty() {
         return Ok(());
     }
@@ -72,12 +68,7 @@ async fn update(
         reports = ClusterReports::collect(edges, serves_kafka).await;
         *queried = Instant::now();
     }
-    let select = |it: &PeerEdge| may_serve_as_older(it).then(|| it.clone());
-    let all = edges.filter_map_checked(select).await;
-    let is_complete = started.elapsed() >= RECONNECT_PERIOD && all.is_some();
-    let older = all.unwrap_or_else(|| edges.filter_map_known(select));
-    let prepare =
-        move |state: &dyn StateReader| update_switch_times(state, &older, is_complete, &reports);
+    let prepare = move |state: &dyn StateReader| update_switch_times(state, &reports);
     if !store.read_unbounded(prepare.clone()).await?.ops.is_empty() {
         let call = WriteCall::once(Call::internal(ACTOR, WRITE_TIMEOUT));
         store.write(&call, prepare).await?;
@@ -85,24 +76,18 @@ async fn update(
     Ok(())
 }
 
-/// Prepares the next write that turns tags off where one of the `older` edges serves. If that list is complete, it also
-/// turns them on everywhere else. The write stores what is new in `reports`, and is empty if nothing changes.
+/// Prepares the next write that turns tags on, and stores what is new in `reports`. It is empty if nothing changes.
 pub fn update_switch_times(
     state: &dyn StateReader,
-    older: &[PeerEdge],
-    is_complete: bool,
     reports: &ClusterReports,
 ) -> Result<PreparedWrite, AdminError> {
     let mut write = PreparedWrite::default();
-    for mut api in updatable_apis(state)? {
+    for mut api in deployed_apis(state)? {
         let before = api.times.clone();
         reports.update(&api.environment, &api.id, &mut api.times.clusters);
-        let has_older = older.iter().any(|edge| api.entitlement.includes(edge));
-        api.times.set_producer_tags(match before.producer_tags {
-            ProducerTags::Off if is_complete && !has_older => ProducerTags::Issued,
-            ProducerTags::Issued | ProducerTags::Required if has_older => ProducerTags::Off,
-            unchanged => unchanged,
-        });
+        if api.times.producer_tags == ProducerTags::Off {
+            api.times.set_producer_tags(ProducerTags::Issued);
+        }
         if api.times == before {
             continue;
         }
@@ -123,26 +108,6 @@ pub fn update_switch_times(
         }
     }
     Ok(write)
-}
-
-/// Returns each as `ENVIRONMENT/NAME`.
-pub fn apis_without_producer_tags(state: &dyn StateReader) -> Result<Vec<String>, AdminError> {
-    let mut found = Vec::new();
-    for api in deployed_apis(state)? {
-        if api.times.producer_tags == ProducerTags::Off
-            && let Some(stored) = query::api(state, &api.environment, &api.id)?
-        {
-            found.push(format!("{}/{}", api.environment, stored.value.name));
-        }
-    }
-    Ok(found)
-}
-
-fn updatable_apis(state: &dyn StateReader) -> Result<Vec<Deployed>, AdminError> {
-    if query::feature_level(state)? < level::SWITCH_TIMES {
-        return Ok(Vec::new());
-    }
-    deployed_apis(state)
 }
 
 fn deployed_apis(state: &dyn StateReader) -> Result<Vec<Deployed>, AdminError> {

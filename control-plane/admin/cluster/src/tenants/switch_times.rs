@@ -1,41 +1,20 @@
 //! Tells edges when their tenant has switched Kafka clusters. One that starts later must still protect running clients.
 
-use std::sync::Arc;
-
 use bytes::Bytes;
 use prost::Message as _;
 use serde_json::json;
 use tidegate_control_admin_apis::assets::{ClusterVersions, cluster_versions};
-use tidegate_control_admin_core::{
-    AdminError, PendingWrite, WriteRule, document_text::to_bytes, entitlement::Entitlement,
-};
-use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{ObjectKind, ProducerTags, SwitchTimes};
-use tidegate_proto::{raft::v1::PeerEdge, sync::v1::Waves};
-use tidegate_state::{EnvironmentId, Op, StateReader, level, op::PutSwitchTimes, query};
+use tidegate_control_admin_core::{AdminError, PendingWrite, WriteRule, document_text::to_bytes};
+use tidegate_model::{ProducerTags, SwitchTimes};
+use tidegate_proto::sync::v1::Waves;
+use tidegate_state::{EnvironmentId, Op, StateReader, op::PutSwitchTimes, query};
 use tidegate_sync::waves::WAVES_KIND;
 
-use super::older_edges::may_serve_as_older;
-
 /// The write rule that updates [`SwitchTimes`] in the transaction that switches.
-pub struct PublishSwitchTimes(pub Option<Arc<EdgeDirectory>>);
+pub struct PublishSwitchTimes;
 
 impl WriteRule for PublishSwitchTimes {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
-        let older = |it: &PeerEdge| may_serve_as_older(it).then(|| it.clone());
-        Self::publish(write, || {
-            let edges = self.0.as_deref().map(|it| it.filter_map_known(older));
-            edges.unwrap_or_default()
-        })
-    }
-}
-
-impl PublishSwitchTimes {
-    /// Applies the rule. `older` lists the edges before 0.3.0 that may be running.
-    pub fn publish(
-        write: &mut PendingWrite<'_>,
-        older: impl FnOnce() -> Vec<PeerEdge>,
-    ) -> Result<(), AdminError> {
         let (state, ops) = (write.state, &write.prepared.ops);
         // No edge runs a candidate before its first wave.
         let effective = ops.iter().filter(|op| match op {
@@ -49,13 +28,8 @@ impl PublishSwitchTimes {
             tracing::warn!(?error, "cannot compare the Kafka clusters of a write");
             Vec::new()
         });
-        if apis.is_empty() || query::feature_level(state)? < level::SWITCH_TIMES {
-            return Ok(());
-        }
-        let older = older();
         for versions in apis {
-            let has_older = reaches_any(state, &versions, &older)?;
-            if let Some(times) = new_times(state, ops, &versions, has_older, write.txn.time_ms)? {
+            if let Some(times) = new_times(state, ops, &versions, write.txn.time_ms)? {
                 write.records.ops.push(Op::from(PutSwitchTimes {
                     environment: versions.environment,
                     api_id: versions.api,
@@ -76,28 +50,11 @@ fn rollout_of(op: &Op) -> Option<(&EnvironmentId, &str)> {
     }
 }
 
-/// Whether one of the edges may be serving the API.
-fn reaches_any(
-    state: &dyn StateReader,
-    versions: &ClusterVersions,
-    edges: &[PeerEdge],
-) -> Result<bool, AdminError> {
-    let (environment, api) = (&versions.environment, versions.api.as_str());
-    let live = query::live(state, environment, ObjectKind::Api.as_str(), api)?;
-    let entitlement = live.map(|live| Entitlement::new(environment, live.value));
-    Ok(edges.iter().any(|edge| {
-        edge.environment == environment.as_str()
-            && entitlement.as_ref().is_none_or(|it| it.includes(edge))
-    }))
-}
-
-/// Returns `None` if nothing changes. Older edges neither tag nor translate producer IDs, so beside them tags are
-/// off, and the loss of only some servers is no switch.
+/// Returns `None` if nothing changes.
 fn new_times(
     state: &dyn StateReader,
     ops: &[Op],
     versions: &ClusterVersions,
-    has_older_edges: bool,
     now_ms: u64,
 ) -> Result<Option<SwitchTimes>, AdminError> {
     let (environment, api) = (&versions.environment, versions.api.as_str());
@@ -126,22 +83,20 @@ fn new_times(
     };
     let leaves =
         |tenant: Option<&str>| change(tenant).is_some_and(|(old, new)| new.leaves(old, tenant));
-    let moves = |tenant: Option<&str>| match has_older_edges {
-        true => leaves(tenant),
-        false => change(tenant).is_some_and(|(old, new)| new.moves_from(old, tenant)),
-    };
+    let moves =
+        |tenant: Option<&str>| change(tenant).is_some_and(|(old, new)| new.moves_from(old, tenant));
     let old: SwitchTimes = serde_json::from_slice(&read(SwitchTimes::KIND)?).unwrap_or_default();
     let all = versions.before.iter().chain(&versions.after).flatten();
     let named = Vec::from_iter(all.flat_map(|it| it.tenants()));
     let mut new = old.after(named.iter().copied(), moves, now_ms);
     let is_certain = named.iter().copied().map(Some).chain([None]).any(leaves);
-    new.set_producer_tags(if has_older_edges {
-        ProducerTags::Off
-    } else if is_certain || old.producer_tags == ProducerTags::Required {
-        ProducerTags::Required
-    } else {
-        ProducerTags::Issued
-    });
+    new.set_producer_tags(
+        if is_certain || old.producer_tags == ProducerTags::Required {
+            ProducerTags::Required
+        } else {
+            ProducerTags::Issued
+        },
+    );
     Ok((new != old).then_some(new))
 }
 

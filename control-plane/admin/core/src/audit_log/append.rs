@@ -4,9 +4,7 @@ use serde_json::{Value, json};
 use tidegate_state::{
     Op, StateReader,
     audit::{AuditEntry, actor_bytes},
-    level,
     op::AppendAudit,
-    query,
 };
 
 use super::{patch, patch::Patches};
@@ -24,7 +22,7 @@ pub fn action_op(
     details: Value,
 ) -> Result<Option<Op>, AdminError> {
     let patch = Patches::default().between(json!({}), patch::present(details));
-    is_on(state, call, settings)?
+    is_on(call, settings)
         .then(|| append(state, call, settings, vec![AuditEntry { patch, ..entry }]))
         .transpose()
 }
@@ -41,14 +39,8 @@ pub fn has_filled_share(
     )
 }
 
-pub fn is_on(
-    state: &dyn StateReader,
-    call: &Call,
-    settings: AuditSettings,
-) -> Result<bool, AdminError> {
-    Ok(call.is_audited()
-        && !settings.retention.is_zero()
-        && query::feature_level(state)? >= level::AUDIT)
+pub fn is_on(call: &Call, settings: AuditSettings) -> bool {
+    call.is_audited() && !settings.retention.is_zero()
 }
 
 pub fn append(
@@ -59,8 +51,7 @@ pub fn append(
 ) -> Result<Op, AdminError> {
     Ok(Op::from(AppendAudit {
         entries,
-        is_charged_to_actor: !call.is_of_administrator(state)?
-            && query::feature_level(state)? >= level::OWNERSHIP,
+        is_charged_to_actor: !call.is_of_administrator(state)?,
         is_user: call.identity.user().is_some(),
         token_id: call.identity.token_id.clone(),
         retention_ms: u64::try_from(settings.retention.as_millis()).unwrap_or(u64::MAX),

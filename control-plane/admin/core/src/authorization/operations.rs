@@ -11,7 +11,7 @@ use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, StateReader,
 };
 
-use crate::{AdminError, asset_kinds::asset_kind, lookup};
+use crate::{AdminError, asset_kinds::asset_kind};
 
 /// Who may change and watch the objects of a kind. Each default follows the kind's declaration.
 pub trait KindRules: Sync {
@@ -71,11 +71,7 @@ impl<'a> DocumentChange<'a> {
             (Some(kind), Op::DeleteDocument(op)) => (kind, &op.environment, &op.id, None),
             _ => return Ok(None),
         };
-        let documents = Documents {
-            is_global: environment.is_empty(),
-            ..lookup::documents(kind)
-        };
-        let before = documents
+        let before = Documents::new(kind.name())
             .get(state, environment, id)?
             .map(|before| before.value);
         Ok(Some(Self {

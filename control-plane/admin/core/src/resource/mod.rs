@@ -22,8 +22,5 @@ pub use self::{
     export::export,
     kind::{Record, ResourceType},
     read::{ResourceRef, find, list},
-    write::{
-        check_count, check_level, check_unowned_count, create, delete, put, require_revision,
-        update,
-    },
+    write::{check_count, check_unowned_count, create, delete, put, require_revision, update},
 };

@@ -27,9 +27,6 @@ pub trait PlainHooks: KindRules {
     /// Returns its kind and validation.
     fn definition(&self) -> &'static PlainKind;
 
-    /// Returns the feature level of the release that added it.
-    fn level(&self) -> u32;
-
     /// Returns the ID of the resource `name`, if the kind's names are IDs. That is then its name too.
     fn id_of(&self, _name: &str) -> Result<Option<String>, Violation> {
         Ok(None)
@@ -198,10 +195,10 @@ impl ResourceType for Plain {
     type Collection = Documents<'static>;
 
     fn collection(self) -> Documents<'static> {
-        Documents {
-            kind: self.name(),
-            level: self.0.level(),
-            is_global: self.is_global(),
+        if self.is_global() {
+            Documents::global(self.name())
+        } else {
+            Documents::new(self.name())
         }
     }
 

@@ -2,7 +2,7 @@
 
 use tidegate_model::ErrorCode;
 use tidegate_state::{
-    Collection as _, Documents, EnvironmentId, NamedRecord as _, Resource, StateReader, op, query,
+    Collection as _, Documents, EnvironmentId, NamedRecord as _, Resource, StateReader, query,
 };
 
 use super::{Record, ResourceRef, ResourceType};
@@ -58,11 +58,6 @@ pub fn put<K: ResourceType>(
 ) -> Result<(), AdminError> {
     let collection = kind.collection();
     let op = collection.put_op(environment, record.clone());
-    check_level(
-        state,
-        &format!("the kind {}", kind.name()),
-        op::required(&op),
-    )?;
     let revision = stored.map_or(0, |stored| stored.revision);
     let precondition = collection.precondition(environment, record.id(), revision);
     write.preconditions.push(precondition);
@@ -135,18 +130,4 @@ pub fn require_revision<K: ResourceType>(
     let (collection, id) = (kind.collection(), stored.value.id());
     let precondition = collection.precondition(environment, id, stored.revision);
     decision.preconditions.push(precondition);
-}
-
-/// The replicated rules check the level too, but a node of an older release stops on an entry that it cannot decode. So
-/// the operation must not reach the log.
-pub fn check_level(state: &dyn StateReader, what: &str, needed: u32) -> Result<(), AdminError> {
-    if needed <= 1 {
-        return Ok(());
-    }
-    let level = query::feature_level(state)?;
-    if needed > level {
-        let message = format!("{what} needs feature level {needed}, the cluster has {level}");
-        return Err(AdminError::precondition(ErrorCode::FeatureLevel, message));
-    }
-    Ok(())
 }

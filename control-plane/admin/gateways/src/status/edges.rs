@@ -4,13 +4,10 @@ use std::collections::BTreeMap;
 
 use tidegate_control_admin_core::entitlement::Entitlement;
 use tidegate_control_distribution::edges::{ObjectStatus, object_status};
-use tidegate_model::{TagSelector, release::numbers};
+use tidegate_model::TagSelector;
 use tidegate_proto::raft::v1::PeerEdge;
 
 use crate::index::Version;
-
-/// The first release whose edges serve gateways.
-pub(super) const FIRST_RELEASE: &str = "0.3.0";
 
 /// The connected edges that name a tag and are not stopping. Where several have a problem, the same one is always named.
 pub(super) struct TagEdges<'a> {
@@ -49,15 +46,6 @@ impl<'a> TagEdges<'a> {
             selectors,
             all,
         }
-    }
-
-    /// Returns an edge that ignores gateways and routes.
-    pub(super) fn outdated(&self) -> Option<&'a PeerEdge> {
-        let first = numbers(FIRST_RELEASE);
-        self.all
-            .iter()
-            .copied()
-            .find(|it| numbers(&it.version) < first)
     }
 
     /// Returns an edge that does not run this version yet.

@@ -6,7 +6,7 @@ use tidegate_model::gateway::{Problem, Reason, Route, RouteObject, Rule, host_in
 use tidegate_telemetry::clock::now_ms;
 
 use super::{
-    edges::{FIRST_RELEASE, TagEdges},
+    edges::TagEdges,
     listeners::{invalid_certificate, missing_certificate, shadowed_host},
 };
 use crate::{
@@ -29,18 +29,10 @@ pub(super) struct TagStatus<'a> {
 impl TagStatus<'_> {
     /// Returns the problem that every object of the tag has.
     pub(super) fn of_tag(&self) -> Option<Problem> {
-        if self.edges.all.is_empty() {
-            return Some(problem(
-                Reason::NoEdges,
-                format!("no connected edge has the sharding tag {:?}", self.tag),
-            ));
-        }
-        let edge = self.edges.outdated()?;
-        let message = format!(
-            "the edge {} has release {}, which ignores gateways and routes: upgrade it to {FIRST_RELEASE} or later",
-            edge.edge_id, edge.version
-        );
-        Some(problem(Reason::EdgeOutdated, message))
+        self.edges.all.is_empty().then(|| {
+            let message = format!("no connected edge has the sharding tag {:?}", self.tag);
+            problem(Reason::NoEdges, message)
+        })
     }
 
     pub(super) fn of_gateway(&self, entry: &GatewayEntry) -> Vec<Problem> {

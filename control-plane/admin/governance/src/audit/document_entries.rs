@@ -14,7 +14,7 @@ use tidegate_control_distribution::rollouts::Rollout;
 use tidegate_control_notify::outbox::read_notifier;
 use tidegate_model::{Kind, kind::Verb};
 use tidegate_state::{
-    ApiId, Collection as _, DocumentRecord, Documents, EnvironmentId, RolloutSubject, level,
+    ApiId, Collection as _, DocumentRecord, Documents, EnvironmentId, RolloutSubject,
 };
 
 use super::entries::{Draft, Entries, entry};
@@ -37,12 +37,7 @@ impl Entries<'_> {
         if kind.declaration().audit.is_empty() && !is_event_of_other {
             return Ok(());
         }
-        let documents = Documents {
-            kind: kind.name(),
-            level: level::DOCUMENTS,
-            is_global: environment.is_empty(),
-        };
-        let before = documents
+        let before = Documents::new(kind.name())
             .get(self.state, environment, id)?
             .map(|before| before.value);
         let Some(record) = after.or(before.as_ref()) else {

@@ -9,22 +9,16 @@ use serde_json::{Value, json};
 use tidegate_control_access::{decode, encode};
 use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, Store, WriteCall, audit_log::shown_patch,
-    resource::check_level,
 };
 use tidegate_model::Kind;
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, StateReader,
     audit::{self, StoredRecord},
-    level,
 };
 use tokio::time::sleep;
 
 /// One document with the sequence of the last record that was delivered.
-const POSITIONS: Documents<'static> = Documents {
-    kind: Kind::AuditExport.name(),
-    level: level::OWNERSHIP,
-    is_global: true,
-};
+const POSITIONS: Documents<'static> = Documents::global(Kind::AuditExport.name());
 const POSITION_ID: &str = "otlp";
 /// With patches of 64 KiB, a batch stays below the 4 MiB that a collector accepts by default.
 const BATCH: u16 = 48;
@@ -61,7 +55,6 @@ pub async fn stream(store: Store, export: AuditExport) {
 /// Returns how many records were delivered.
 async fn send_batch(store: &Store, export: &AuditExport) -> Result<usize, AdminError> {
     let read = |state: &dyn StateReader| {
-        check_level(state, "the export", POSITIONS.level)?;
         let stored = POSITIONS.get(state, EnvironmentId::NONE, POSITION_ID)?;
         let position: u64 = stored
             .map(|stored| decode(&stored.value))

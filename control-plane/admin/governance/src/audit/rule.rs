@@ -13,7 +13,7 @@ pub struct AuditRecords(pub AuditSettings);
 impl WriteRule for AuditRecords {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
         let (state, call, ops) = (write.state, write.call, write.changes());
-        if ops.is_empty() || !audit_log::is_on(state, call, self.0)? {
+        if ops.is_empty() || !audit_log::is_on(call, self.0) {
             return Ok(());
         }
         let patches = Patches::new(audit_log::has_filled_share(state, call, self.0)?);

@@ -14,7 +14,7 @@ use tidegate_model::{
     document::PlainKind,
     ruleset::{RULESET, RULESET_FUNCTION, RulesetFormat, function_file},
 };
-use tidegate_state::{DocumentRecord, Documents, EnvironmentId, StateReader, level};
+use tidegate_state::{DocumentRecord, Documents, EnvironmentId, StateReader};
 
 pub struct Rulesets;
 
@@ -23,10 +23,6 @@ impl KindRules for Rulesets {}
 impl PlainHooks for Rulesets {
     fn definition(&self) -> &'static PlainKind {
         &RULESET
-    }
-
-    fn level(&self) -> u32 {
-        RULESETS.level
     }
 
     fn resolve(
@@ -41,12 +37,6 @@ impl PlainHooks for Rulesets {
         }
         if !compiles {
             return Ok(());
-        }
-        if ["files", "fileName"]
-            .iter()
-            .any(|field| ruleset.get(field).is_some())
-        {
-            resource::check_level(request.state, "a ruleset with files", level::RULESET_FILES)?;
         }
         let checked = Rules::read(request.state, request.environment)?.check(ruleset);
         // A violation would let the request go on to further rulesets that loop.
@@ -64,10 +54,6 @@ impl KindRules for Functions {}
 impl PlainHooks for Functions {
     fn definition(&self) -> &'static PlainKind {
         &RULESET_FUNCTION
-    }
-
-    fn level(&self) -> u32 {
-        FUNCTIONS.level
     }
 
     fn id_of(&self, name: &str) -> Result<Option<String>, Violation> {

@@ -11,7 +11,7 @@ use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, resource};
 use tidegate_control_auth::AuthError;
 use tidegate_control_oidc::{Claims, Provider};
 use tidegate_model::access::AccountLink;
-use tidegate_state::{Collection as _, EnvironmentId, Resource, StateReader, UserId, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, Resource, StateReader, UserId};
 use tidegate_telemetry::reload::Reloadable;
 
 use crate::{accounts, accounts::check_profile, members, users::Groups};
@@ -247,7 +247,6 @@ impl ExternalUser {
         // The external ID is a hash, so an export needs the subject itself.
         let mut link = user.link;
         if let Some(own) = self.links.first().filter(|_| link.is_none())
-            && query::feature_level(state)? >= level::OWNERSHIP
             && User::linked_to(state, own)?.is_none()
         {
             link = Some(own.clone());

@@ -38,7 +38,7 @@ pub(super) fn start(
         last_login_ms: now,
         ..user
     };
-    let mut write = accounts::put(state, &user, revision)?;
+    let mut write = accounts::put(&user, revision);
     let mut sessions = query::tokens_of_user(state, &user.name)?;
     sessions.retain(|stored| stored.value.is_session);
     sessions.sort_by_key(|stored| Reverse(stored.revision));

@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 
 use prost::Message as _;
 use tidegate_control_access::{AccessError, MEMBERSHIPS, Member, Membership, Principal, Target};
-use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::check_level};
+use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_model::{
     ErrorCode,
     access::{LEAD, OWNER, PRIMARY_OWNER, ROLES_MAX, USER},
 };
 use tidegate_proto::admin::v1::{PutMemberRequest, RemoveMemberRequest, TransferOwnershipRequest};
-use tidegate_state::{Collection as _, EnvironmentId, StateReader, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader};
 
 use super::{
     former_ids::resolve_former_id,
@@ -110,7 +110,6 @@ pub(super) fn transfer(
     let role = Some(request.previous_owner_role.as_str()).filter(|role| !role.is_empty());
     let role = grantable_role(state, scope, "previous_owner_role", role.unwrap_or(OWNER))?;
     let after = ownership(
-        state,
         principal,
         &target,
         resolve_former_id(state, names::member(request.member.as_ref())?)?,
@@ -137,7 +136,6 @@ pub(super) fn transfer(
 
 /// Returns the membership of a primary owner whom the caller chooses.
 pub fn ownership(
-    state: &dyn StateReader,
     principal: &Principal<'_>,
     target: &Target,
     owner: Member,
@@ -149,9 +147,8 @@ pub fn ownership(
             format!("only a member of {owner} or an administrator may make it a primary owner");
         return Err(AccessError::Denied(message).into());
     }
-    let is_received = is_foreign && query::feature_level(state)? >= level::OWNERSHIP;
     Ok(Membership {
-        is_received,
+        is_received: is_foreign,
         ..granted(principal, target, owner, [PRIMARY_OWNER])?
     })
 }
@@ -165,7 +162,6 @@ pub(crate) fn hand_over(
 ) -> Result<(), AdminError> {
     delete(state, write, owned)?;
     let passed = ownership(
-        state,
         &Principal::unrestricted(state),
         &owned.target,
         successor.clone(),
@@ -206,7 +202,6 @@ pub fn store(
     write: &mut PreparedWrite,
     membership: &Membership,
 ) -> Result<(), AdminError> {
-    check_level(state, "a membership", membership.level())?;
     let (before, revision) =
         Membership::get(state, &membership.target, &membership.member)?.unzip();
     if before.as_ref() != Some(membership) {

@@ -203,7 +203,7 @@ fn listed(
         Some(same) if !same.is_mapped && same.roles == roles.iter().cloned().collect() => {
             Ok(same.clone())
         }
-        _ if is_owner => changes::ownership(state, principal, target, member),
+        _ if is_owner => changes::ownership(principal, target, member),
         _ => changes::granted(principal, target, member, roles),
     }
 }

@@ -5,7 +5,7 @@ use std::{num::NonZeroU32, sync::Arc};
 use tidegate_control_access::User;
 use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, Store, WriteCall, client_network::client_network, environment,
-    mint::SecretDeriver, portal_settings, resource::check_level,
+    mint::SecretDeriver, portal_settings,
 };
 use tidegate_control_auth::{AuthError, RateLimit};
 use tidegate_control_fairness::{Caller, FairLimit, SharedResource};
@@ -14,7 +14,7 @@ use tidegate_model::{ErrorCode, portal::Portal};
 use tidegate_proto::portal::v1::{
     SendLinkRequest, SendLinkResponse, UseLinkRequest, UseLinkResponse, account_service_server,
 };
-use tidegate_state::{StateReader, UserId, level};
+use tidegate_state::{StateReader, UserId};
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
 
@@ -116,7 +116,6 @@ impl AccountService {
             issued_ms: now_ms(),
         };
         let read = self.store.read(&call, move |state| {
-            check_level(state, "registration", level::REGISTRATION)?;
             let portal = portal_settings::read(state, &environment)?;
             let mailer = Mailer::new(&portal, &environment).ok_or_else(|| {
                 AdminError::precondition(

@@ -8,13 +8,12 @@ use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, Store, WriteCall, environment, lookup, mint::SecretDeriver,
 };
 use tidegate_control_auth::{Role, Token, tls::Tls};
-use tidegate_model::ErrorCode;
 use tidegate_proto::admin::v1::{
     CreateTokenRequest, CreateTokenResponse, Identity, ListTokensRequest, ListTokensResponse,
     RevokeTokenRequest, RevokeTokenResponse, Role as WireRole, WhoAmIRequest, token_service_server,
 };
 use tidegate_state::{
-    EnvironmentId, ResourceKind, StateReader, TokenRecord, UserId, level,
+    EnvironmentId, ResourceKind, StateReader, TokenRecord, UserId,
     op::{DeleteToken, PutToken},
     query,
 };
@@ -86,12 +85,6 @@ pub(super) fn prepare_token(
     principal: &Principal<'_>,
     record: &TokenRecord,
 ) -> Result<PreparedWrite, AdminError> {
-    // An older node would drop the `relays` field from the token.
-    if record.relays && query::feature_level(state)? < level::RELAYS {
-        let message =
-            "the cluster is at an older feature level: tidegate cluster raise-level first";
-        return Err(AdminError::precondition(ErrorCode::FeatureLevel, message));
-    }
     if !record.environment.is_empty() {
         lookup::environment(state, &record.environment)?;
     }

@@ -27,7 +27,7 @@ pub(super) fn prepare(
     }
     let user = accounts::find(state, name)?;
     // Written unchanged, so that a concurrent deletion of the user does not miss the token.
-    let mut write = accounts::put(state, &user.value, user.revision)?;
+    let mut write = accounts::put(&user.value, user.revision);
     let mut tokens = query::tokens_of_user(state, name)?;
     tokens.retain(|stored| !stored.value.is_session);
     // While there is room, an expired token stays, so that its holder is told why it fails.

@@ -1,11 +1,11 @@
 //! The kind `Group`.
 
 use serde_json::{Value, json};
-use tidegate_control_access::{GROUPS, Member, Target, decode};
+use tidegate_control_access::{Member, Target, decode};
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite,
     resource::{
-        Request, check_level,
+        Request,
         plain::{PlainHooks, Viewer},
     },
 };
@@ -13,12 +13,12 @@ use tidegate_model::{
     Violation,
     access::{
         Action, GROUP, MEMBER_NAME_BYTES_MAX, Permission, Scope, check_access_name,
-        default_api_role, keeps_members, requires_mapping,
+        default_api_role,
     },
     document::PlainKind,
 };
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
 
 use super::exclusions::exclusions;
 use crate::members;
@@ -34,10 +34,6 @@ pub struct Groups;
 impl PlainHooks for Groups {
     fn definition(&self) -> &'static PlainKind {
         &GROUP
-    }
-
-    fn level(&self) -> u32 {
-        GROUPS.level
     }
 
     fn id_of(&self, name: &str) -> Result<Option<String>, Violation> {
@@ -90,12 +86,6 @@ impl PlainHooks for Groups {
         record: &DocumentRecord,
     ) -> Result<(), AdminError> {
         let group: Value = decode(record)?;
-        if requires_mapping(&group) {
-            check_level(state, REQUIRES_MAPPING, level::REQUIRED_MAPPINGS)?;
-        }
-        if keeps_members(&group) {
-            check_level(state, KEEPS_MEMBERS, level::REQUIRED_MAPPINGS)?;
-        }
         members::grantable_role(state, Scope::Api, "apiRole", &default_api_role(&group)).map(drop)
     }
 
@@ -125,6 +115,8 @@ fn keep_login_settings(before: &Value, group: &mut Value) {
 mod tests {
     use tidegate_control_access::Principal;
     use tidegate_control_admin_core::testing::{Cluster, ENV, SHOP, draft};
+
+    use tidegate_model::access::{keeps_members, requires_mapping};
 
     use super::*;
 

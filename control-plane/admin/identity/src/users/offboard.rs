@@ -2,10 +2,10 @@
 
 use prost::Message as _;
 use tidegate_control_access::{Member, Membership, Registration, User};
-use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::check_level};
+use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_model::Violation;
 use tidegate_proto::admin::v1::{OffboardUserRequest, OffboardUserResponse, UserNotifier};
-use tidegate_state::{StateReader, UserId, level, query};
+use tidegate_state::{StateReader, UserId, query};
 use tidegate_telemetry::clock::now_ms;
 
 use crate::{accounts, members, tokens};
@@ -20,7 +20,6 @@ pub(super) fn prepare(
     request: &OffboardUserRequest,
     suspend_notifiers: SuspendNotifiers,
 ) -> Result<PreparedWrite, AdminError> {
-    check_level(state, "off-boarding", level::OWNERSHIP)?;
     let stored = accounts::find(state, &request.user)?;
     let (name, member) = (&stored.value.name, Member::User(stored.value.name.clone()));
     let successor = request
@@ -33,7 +32,6 @@ pub(super) fn prepare(
     }
     // A concurrent login or new token writes the user too, and so conflicts with this.
     let mut write = accounts::put(
-        state,
         &User {
             disabled: true,
             registration: stored
@@ -47,7 +45,7 @@ pub(super) fn prepare(
             ..stored.value.clone()
         },
         stored.revision,
-    )?;
+    );
     let mut response = OffboardUserResponse::default();
     for owned in Membership::all_of(state, &member)?
         .iter()

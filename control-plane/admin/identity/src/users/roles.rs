@@ -1,27 +1,20 @@
 //! The kind `Role`.
 
 use serde_json::Value;
-use tidegate_control_access::{Membership, ROLES, decode};
-use tidegate_control_admin_core::{
-    AdminError, PreparedWrite,
-    resource::{check_level, plain::PlainHooks},
-};
+use tidegate_control_access::{Membership, decode};
+use tidegate_control_admin_core::{AdminError, PreparedWrite, resource::plain::PlainHooks};
 use tidegate_model::{
     ErrorCode, Violation,
     access::{ROLE, ROLE_NAME_BYTES_MAX, Role, built_in_roles, check_access_name},
     document::PlainKind,
 };
-use tidegate_state::{DocumentRecord, EnvironmentId, StateReader, level};
+use tidegate_state::{DocumentRecord, EnvironmentId, StateReader};
 
 pub struct Roles;
 
 impl PlainHooks for Roles {
     fn definition(&self) -> &'static PlainKind {
         &ROLE
-    }
-
-    fn level(&self) -> u32 {
-        ROLES.level
     }
 
     fn id_of(&self, name: &str) -> Result<Option<String>, Violation> {
@@ -39,7 +32,7 @@ impl PlainHooks for Roles {
 
     fn on_put(
         &self,
-        state: &dyn StateReader,
+        _state: &dyn StateReader,
         _write: &mut PreparedWrite,
         _environment: &EnvironmentId,
         before: Option<&DocumentRecord>,
@@ -60,10 +53,6 @@ impl PlainHooks for Roles {
             Role::read("", &decode(record)?).map_err(AdminError::Invalid)
         };
         let role = read(record)?;
-        // An older node cannot read a role with a permission that it does not know.
-        if role.document().pointer("/permissions/GATEWAY").is_some() {
-            check_level(state, "the permission GATEWAY", level::GATEWAYS)?;
-        }
         let (before, after) = (before.map(read).transpose()?.map(|it| it.scope), role.scope);
         match before.filter(|before| *before != after) {
             Some(before) => Err(Violation::new(

@@ -22,7 +22,7 @@ use tidegate_model::{
     document::PlainKind,
 };
 use tidegate_state::{
-    ApiId, Collection as _, DocumentRecord, EnvironmentId, ReadError, StateReader, level,
+    ApiId, Collection as _, DocumentRecord, EnvironmentId, ReadError, StateReader,
 };
 
 use crate::{
@@ -40,10 +40,6 @@ pub struct Alerts;
 impl PlainHooks for Alerts {
     fn definition(&self) -> &'static PlainKind {
         &ALERT
-    }
-
-    fn level(&self) -> u32 {
-        ALERTS.level
     }
 
     fn resolve(
@@ -139,24 +135,6 @@ impl PlainHooks for Alerts {
         let is_new_to_owner = before.is_none_or(|before| before.owners != record.owners);
         if is_new_to_owner && record.owners.is_empty() {
             resource::check_unowned_count(state, environment, ALERTS, ALERTS_MAX)?;
-        }
-        let alert = read_alert(record)?;
-        if alert.region.is_some() || alert.repeat_every.is_some() {
-            resource::check_level(
-                state,
-                "an alert with a region or a repetition",
-                level::MONITORING,
-            )?;
-        }
-        if alert.condition.is_about_kafka() {
-            resource::check_level(
-                state,
-                "an alert on Kafka requests or records",
-                level::KAFKA_OUTCOMES,
-            )?;
-        }
-        if alert.condition.is_about_webhooks() {
-            resource::check_level(state, "an alert on webhooks", level::MONITORING)?;
         }
         if let Some(api) = record.owners.first().filter(|_| is_new_to_owner) {
             let others = ALERTS.owned_by(state, environment, api, None, API_ALERTS_MAX)?;

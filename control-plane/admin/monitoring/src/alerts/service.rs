@@ -3,7 +3,7 @@
 use tidegate_control_access::{Principal, Target};
 use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, Store, WriteCall, authorization::require_api, environment,
-    lookup, paging::Page, resource::check_level,
+    lookup, paging::Page,
 };
 use tidegate_model::access::Action;
 use tidegate_proto::admin::v1::{
@@ -78,7 +78,6 @@ impl alert_service_server::AlertService for AlertService {
         );
         let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
             let stored = find(state, principal, &target, &name)?;
-            check_level(state, "muting an alert", MUTES.level)?;
             Ok(PreparedWrite {
                 ops: vec![stored_alerts::put_op(
                     MUTES,

@@ -3,7 +3,7 @@
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup};
 use tidegate_control_notify::outbox::Batch;
 use tidegate_model::notifier::{AlertInfo, Event, EventType, Named};
-use tidegate_state::{Collection as _, EnvironmentId, Op, StateReader, level, query};
+use tidegate_state::{Collection as _, EnvironmentId, Op, StateReader};
 
 use super::transition::Change;
 use crate::{
@@ -30,22 +30,7 @@ pub(super) fn prepare(
     }: &Change,
 ) -> Result<PreparedWrite, AdminError> {
     let (mut write, id) = (PreparedWrite::default(), &stored.id);
-    // An older node cannot read the event. A round after the upgrade sends it.
     let is_unknown = *event == Some(EventType::AlertUnknown);
-    let is_early = is_unknown && query::feature_level(state)? < level::OWNERSHIP;
-    let status = &stored_alerts::Status {
-        is_unknown_notified: status.is_unknown_notified && !is_early,
-        ..status.clone()
-    };
-    if is_early
-        && *status
-            == (stored_alerts::Status {
-                round_ms: status.round_ms,
-                ..stored.status.clone()
-            })
-    {
-        return Ok(write);
-    }
     for (collection, revision) in [
         (ALERTS, stored.revision),
         (STATUSES, stored.status_revision),
@@ -73,7 +58,7 @@ pub(super) fn prepare(
         ops.push(stored_alerts::put_op(HISTORIES, environment, id, &history));
     }
 
-    let Some(event_type) = notification.filter(|_| !is_early) else {
+    let Some(event_type) = *notification else {
         return Ok(write);
     };
     let event = event_of(state, environment, stored, event_type, status, *time_ms)?;

@@ -7,14 +7,14 @@ use tidegate_control_admin_core::{
     authorization::{require_api, require_application},
     lookup,
     lookup::existing,
-    paging, resource,
+    paging,
 };
 use tidegate_model::{
     access::{Action, Permission},
     gateway::KEYLESS_API_PREFIX,
 };
 use tidegate_proto::analytics::v1::Filter;
-use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader, level, query};
+use tidegate_state::{ApiId, ApplicationId, EnvironmentId, StateReader, query};
 
 use super::names::gateway_tags;
 
@@ -48,7 +48,7 @@ impl Scope {
         permission: Permission,
         mut filter: Filter,
     ) -> Result<Self, AdminError> {
-        check(state, &filter)?;
+        check(&filter)?;
         lookup::environment(state, environment)?;
         let apis = principal.visible_apis(environment, permission)?;
         let owns_applications = resolve_applications(
@@ -118,7 +118,7 @@ impl Scope {
         permission: Permission,
         mut filter: Filter,
     ) -> Result<Self, AdminError> {
-        check(state, &filter)?;
+        check(&filter)?;
         filter.api_created_ms.clear();
         filter.application_created_ms.clear();
         let (mut all, mut environments) = (Vec::new(), Vec::new());
@@ -229,17 +229,7 @@ fn is_id(text: &str) -> bool {
     uuid::Uuid::try_parse(text).is_ok()
 }
 
-fn check(state: &dyn StateReader, filter: &Filter) -> Result<(), AdminError> {
-    // An older node would ignore the filter.
-    if !filter.regions.is_empty() {
-        resource::check_level(state, "filtering by region", level::MONITORING)?;
-    }
-    if !filter.endpoint_groups.is_empty() {
-        resource::check_level(state, "filtering by endpoint group", level::ROUTING)?;
-    }
-    if !filter.models.is_empty() || !filter.tools.is_empty() {
-        resource::check_level(state, "filtering by model or tool", level::MONITORING)?;
-    }
+fn check(filter: &Filter) -> Result<(), AdminError> {
     for (field, values) in [
         ("filter.apis", &filter.apis),
         ("filter.applications", &filter.applications),

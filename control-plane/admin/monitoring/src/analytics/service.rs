@@ -5,7 +5,7 @@ use std::{collections::HashMap, sync::Arc};
 use tidegate_control_access::Target;
 use tidegate_control_admin_apis::isolation::was_used;
 use tidegate_control_admin_core::{
-    AdminError, Call, Store, environment, lookup, resource::check_level, traffic::TrafficSource,
+    AdminError, Call, Store, environment, lookup, traffic::TrafficSource,
 };
 use tidegate_control_analytics::{Analytics, Partial, ReportQuery, to_csv};
 use tidegate_control_distribution::edges::EdgeDirectory;
@@ -18,7 +18,7 @@ use tidegate_proto::{
     },
     analytics::v1::{Dimension, LogPage, LogQuery, LogRecord},
 };
-use tidegate_state::{ApiId, StateReader, level};
+use tidegate_state::ApiId;
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
@@ -103,7 +103,6 @@ impl AnalyticsService {
             .store
             .read_as(call, move |state, principal, _revision| {
                 let filter = request.filter.take().unwrap_or_default();
-                check_dimension(state, group_by)?;
                 let permission = if request.health {
                     Permission::Health
                 } else {
@@ -180,13 +179,6 @@ impl AnalyticsService {
                     request.from_ms = request
                         .from_ms
                         .max(lookup::environment(state, &environment)?.created_ms);
-                }
-                if request
-                    .log_filter
-                    .iter()
-                    .any(|filter| !filter.trace_ids.is_empty())
-                {
-                    check_level(state, "searching by trace ID", level::MONITORING)?;
                 }
                 let query = logs::query(&request, &scope, limit)?;
                 Ok((scope, query))
@@ -305,20 +297,6 @@ impl AnalyticsService {
             complete_from_ms: page.complete_from_ms,
             silent_edges: silent_edges?,
         })
-    }
-}
-
-/// Rejects a dimension that an older node would ignore.
-fn check_dimension(state: &dyn StateReader, group_by: Dimension) -> Result<(), AdminError> {
-    match group_by {
-        Dimension::Region => check_level(state, "grouping by region", level::MONITORING),
-        Dimension::EndpointGroup => {
-            check_level(state, "grouping by endpoint group", level::ROUTING)
-        }
-        Dimension::Model | Dimension::Tool => {
-            check_level(state, "grouping by model or tool", level::MONITORING)
-        }
-        _ => Ok(()),
     }
 }
 

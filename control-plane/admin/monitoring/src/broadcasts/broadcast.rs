@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, audit_log, audit_settings::AuditSettings, bounded,
-    environment, lookup, resource::check_level,
+    environment, lookup,
 };
 use tidegate_control_notify::{Settings, WebhookTarget, is_address, outbox};
 use tidegate_model::{
@@ -14,7 +14,7 @@ use tidegate_model::{
     notifier::{Event, EventType, Named},
 };
 use tidegate_proto::admin::v1::{BroadcastChannel, BroadcastRequest};
-use tidegate_state::{ApiId, EnvironmentId, StateReader, audit::AuditEntry, level};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, audit::AuditEntry};
 use tidegate_telemetry::clock::now_ms;
 
 use super::recipients;
@@ -55,7 +55,6 @@ impl Broadcast {
         origin: Origin,
         request: &BroadcastRequest,
     ) -> Result<Self, AdminError> {
-        check_level(state, "a broadcast", level::USERS)?;
         let environment = environment(&request.environment)?;
         lookup::environment(state, &environment)?;
         let api = match origin {

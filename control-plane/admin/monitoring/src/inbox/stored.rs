@@ -12,7 +12,7 @@ use tidegate_model::{
 };
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, Op, ReadError, Resource,
-    StateReader, UserId, level, query::PAGE_MAX,
+    StateReader, UserId, query::PAGE_MAX,
 };
 
 /// The notifications in one inbox. A new one replaces the oldest.
@@ -20,18 +20,10 @@ pub(super) const NOTIFICATIONS_MAX: usize = 100;
 
 /// The ID of a notification is `<digest of the user>/<ID of its pending events>-<position>`, so an inbox is listed in
 /// the order of time.
-pub(crate) const INBOXES: Documents<'static> = Documents {
-    kind: Kind::Inbox.name(),
-    level: level::USERS,
-    is_global: true,
-};
+pub(crate) const INBOXES: Documents<'static> = Documents::global(Kind::Inbox.name());
 
 /// The IDs are UUIDs of version 7.
-pub(crate) const PENDING: Documents<'static> = Documents {
-    kind: Kind::InboxEvents.name(),
-    level: level::USERS,
-    is_global: true,
-};
+pub(crate) const PENDING: Documents<'static> = Documents::global(Kind::InboxEvents.name());
 
 /// The events of one write, until they are in the inboxes.
 #[derive(Debug, Serialize, Deserialize)]

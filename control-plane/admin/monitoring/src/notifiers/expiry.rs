@@ -13,7 +13,7 @@ use tidegate_model::{
 };
 use tidegate_state::{
     Collection as _, DocumentRecord, Documents, EnvironmentId, ResourceKind, StateReader,
-    SubscriptionId, SubscriptionRecord, SubscriptionStatus, key, level, query,
+    SubscriptionId, SubscriptionRecord, SubscriptionStatus, key, query,
 };
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::sleep;
@@ -34,11 +34,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 const PAGE: u32 = 250;
 
 /// The latest notices of each subscription, by its ID.
-const ANNOUNCED: Documents<'static> = Documents {
-    kind: Kind::ExpiryNotice.name(),
-    level: level::DOCUMENTS,
-    is_global: false,
-};
+const ANNOUNCED: Documents<'static> = Documents::new(Kind::ExpiryNotice.name());
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

@@ -22,7 +22,7 @@ use tidegate_model::{
     ErrorCode, Violation,
     access::Action,
     document::PlainKind,
-    notifier::{Channel, Event, EventType, NOTIFIER, Notifier},
+    notifier::{Channel, Event, NOTIFIER, Notifier},
 };
 use tidegate_sealing::{
     SealingKey, is_sealed,
@@ -30,7 +30,7 @@ use tidegate_sealing::{
 };
 use tidegate_state::{
     ApiId, Collection as _, DocumentRecord, EnvironmentId, ReadError, ResourceKind, StateReader,
-    key, level, query,
+    key, query,
 };
 
 use super::rights::may_read;
@@ -46,10 +46,6 @@ pub struct Notifiers;
 impl PlainHooks for Notifiers {
     fn definition(&self) -> &'static PlainKind {
         &NOTIFIER
-    }
-
-    fn level(&self) -> u32 {
-        NOTIFIERS.level
     }
 
     fn seal(&self, key: &SealingKey, id: &str, canonical: &mut Value) -> Result<(), AdminError> {
@@ -145,16 +141,6 @@ impl PlainHooks for Notifiers {
         if is_new_to_owner && record.owners.is_empty() {
             resource::check_unowned_count(state, environment, NOTIFIERS, NOTIFIERS_MAX)?;
         }
-        if before.is_none()
-            && NOTIFIERS
-                .names(state, environment, None, NOTIFIERS_MAX)?
-                .items
-                .len()
-                >= NOTIFIERS_MAX
-        {
-            let what = format!("an environment with more than {NOTIFIERS_MAX} notifiers");
-            resource::check_level(state, &what, level::NOTIFIERS_PER_API)?;
-        }
         if let Some(api) = record.owners.first().filter(|_| is_new_to_owner) {
             let others = NOTIFIERS.owned_by(state, environment, api, None, API_NOTIFIERS_MAX)?;
             if others.items.len() >= API_NOTIFIERS_MAX {
@@ -163,26 +149,6 @@ impl PlainHooks for Notifiers {
             }
         }
         let notifier = read_notifier(record)?;
-        let newer = [
-            EventType::SubscriptionCredentialsChanged,
-            EventType::NotifierSuspended,
-            EventType::AlertUnknown,
-            EventType::CertificateOrderFailed,
-            EventType::CertificateCloseToExpiry,
-            EventType::CertificateExpired,
-        ];
-        if let Channel::Webhook(webhook) = &notifier.channel
-            && !webhook.is_plain()
-        {
-            resource::check_level(
-                state,
-                "a notifier with headers, secrets or a body",
-                level::MONITORING,
-            )?;
-        }
-        if notifier.is_suspended || notifier.events.iter().any(|event| newer.contains(event)) {
-            resource::check_level(state, "this notifier", level::OWNERSHIP)?;
-        }
         // A misspelt name would silently select nothing.
         for (index, name) in notifier.apis.iter().enumerate() {
             let found = lookup::api(state, environment, name).map(drop);

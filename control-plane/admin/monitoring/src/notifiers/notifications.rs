@@ -121,7 +121,7 @@ impl<'a> Dispatcher<'a> {
         }
     }
 
-    /// Returns whether there is a user or a notifier. Both need the feature level of notifications.
+    /// Returns whether there is a user or a notifier.
     pub(super) fn has_receivers(&self, environment: &EnvironmentId) -> Result<bool, AdminError> {
         Ok(!USERS
             .names(self.state, EnvironmentId::NONE, None, 1)?

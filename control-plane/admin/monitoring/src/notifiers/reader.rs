@@ -14,7 +14,7 @@ use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::notifier::{Event, EventType, Named};
 use tidegate_state::{
     ApiId, ApiRecord, ApplicationId, ApplicationRecord, Collection as _, DocumentRecord,
-    EnvironmentId, Op, Page, ReadError, Resource, StateReader, SubscriptionRecord, level,
+    EnvironmentId, Op, Page, ReadError, Resource, StateReader, SubscriptionRecord,
     query::{self, PAGE_MAX},
 };
 
@@ -239,7 +239,6 @@ impl<'a> EventReader<'a> {
             before.client_certificate != record.client_certificate,
         ) {
             (false, false) => return Ok(()),
-            _ if query::feature_level(state)? < level::OWNERSHIP => return Ok(()),
             (true, _) => format!(
                 "The client ID was {:?}, and is now {:?}.",
                 before.client_id, record.client_id

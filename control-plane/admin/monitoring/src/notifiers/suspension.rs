@@ -11,7 +11,7 @@ use tidegate_control_notify::outbox::{NOTIFIERS, read_notifier};
 use tidegate_model::notifier::Notifier;
 use tidegate_proto::admin::v1::UserNotifier;
 use tidegate_state::{
-    Collection as _, DocumentRecord, EnvironmentId, Op, Resource, StateReader, UserId, level, query,
+    Collection as _, DocumentRecord, EnvironmentId, Op, Resource, StateReader, UserId, query,
 };
 
 use super::rights;
@@ -136,7 +136,7 @@ pub(crate) fn suspend_orphaned(
     for op in &write.ops {
         may_reduce = may_reduce || may_reduce_rights(state, op)?;
     }
-    if !may_reduce || query::feature_level(state)? < level::OWNERSHIP {
+    if !may_reduce {
         return Ok(());
     }
     let notifiers = authored(state)?;

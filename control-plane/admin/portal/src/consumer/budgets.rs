@@ -2,7 +2,7 @@
 
 use futures::future::try_join_all;
 use tidegate_control_admin_core::{AdminError, entitlement::Entitlement};
-use tidegate_control_quota::{CountedEdges, GetError, Quotas};
+use tidegate_control_quota::{GetError, Quotas, is_uncounted};
 use tidegate_policies::StatedBudget;
 use tidegate_proto::{
     admin::v1::{GetQuotaRequest, Quota},
@@ -25,8 +25,8 @@ pub(super) struct Budgets {
 
 impl Budgets {
     /// Whether an edge spends from these budgets without their counters.
-    pub(super) fn omit(&self, edge: &PeerEdge, counted: &CountedEdges) -> bool {
-        counted.omits(edge)
+    pub(super) fn omit(&self, edge: &PeerEdge) -> bool {
+        is_uncounted(edge)
             && self
                 .entitlement
                 .as_ref()
@@ -114,7 +114,7 @@ mod tests {
                 shares_counters: Some(shares),
                 ..PeerEdge::default()
             };
-            assert_eq!(budgets.omit(&edge, &CountedEdges::default()), hides);
+            assert_eq!(budgets.omit(&edge), hides);
         }
     }
 

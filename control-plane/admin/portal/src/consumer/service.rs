@@ -246,9 +246,9 @@ impl consumer_service_server::ConsumerService for ConsumerService {
         if budgets.stated.is_empty() {
             return Ok(Response::new(ListBudgetsResponse::default()));
         }
-        let (edges, counted) = (&self.subscriptions.edges, self.quotas.counted_edges());
+        let edges = &self.subscriptions.edges;
         let omitted = edges
-            .filter_map_checked(|edge| budgets.omit(edge, &counted).then_some(()))
+            .filter_map_checked(|edge| budgets.omit(edge).then_some(()))
             .await;
         let is_complete = omitted.is_some_and(|omitted| omitted.is_empty());
         let budgets = budgets.read(is_complete.then_some(&*self.quotas)).await?;

@@ -7,26 +7,18 @@ use tidegate_control_access::{Target, decode, encode};
 use tidegate_control_admin_core::{AdminError, paging};
 use tidegate_model::Kind;
 use tidegate_state::{
-    ApiId, Collection as _, DocumentRecord, Documents, EnvironmentId, Resource, StateReader, level,
+    ApiId, Collection as _, DocumentRecord, Documents, EnvironmentId, Resource, StateReader,
     query::PAGE_MAX,
 };
 
-pub(crate) const MEDIA: Documents<'static> = documents(Kind::Media.name());
+pub(crate) const MEDIA: Documents<'static> = Documents::new(Kind::Media.name());
 /// The bytes, under the ID of their file.
-pub(super) const CONTENTS: Documents<'static> = documents(Kind::MediaContent.name());
+pub(super) const CONTENTS: Documents<'static> = Documents::new(Kind::MediaContent.name());
 /// One empty document. Every upload rewrites it, so that two cannot both take the last free space.
-pub(super) const UPLOAD_LOCK: Documents<'static> = documents(Kind::MediaLock.name());
+pub(super) const UPLOAD_LOCK: Documents<'static> = Documents::new(Kind::MediaLock.name());
 
 /// The scope of a file that belongs to no API.
 pub(super) const ENVIRONMENT_SCOPE: &str = "-";
-
-const fn documents(kind: &'static str) -> Documents<'static> {
-    Documents {
-        kind,
-        level: level::MEDIA,
-        is_global: false,
-    }
-}
 
 /// A file, without its bytes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

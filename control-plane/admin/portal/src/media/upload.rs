@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use serde_json::Value;
 use tidegate_control_access::{ENVIRONMENTS, decode};
-use tidegate_control_admin_core::{AdminError, PreparedWrite, resource};
+use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_model::{
     ErrorCode, Violation,
     access::media_bytes_max,
@@ -36,7 +36,6 @@ pub fn put(
         let (size, expected) = (content.len(), format!("1 to {MEDIA_BYTES_MAX} bytes"));
         return Err(Violation::new("content", format!("{size} bytes"), expected).into());
     }
-    resource::check_level(state, "a media file", MEDIA.level)?;
     let media = Media {
         hash: hash_of(&content),
         name: file_name(name),

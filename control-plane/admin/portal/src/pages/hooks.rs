@@ -13,7 +13,7 @@ use tidegate_control_admin_core::{
         plain::{PlainHooks, Viewer},
     },
 };
-use tidegate_control_score::{PAGES, page_key};
+use tidegate_control_score::page_key;
 use tidegate_model::{
     Notice, NoticeCode,
     access::{Permission, Scope},
@@ -47,10 +47,6 @@ pub struct Pages;
 impl PlainHooks for Pages {
     fn definition(&self) -> &'static PlainKind {
         &PAGE
-    }
-
-    fn level(&self) -> u32 {
-        PAGES.level
     }
 
     fn keys(&self, page: &Value) -> Vec<String> {

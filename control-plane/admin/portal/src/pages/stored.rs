@@ -16,22 +16,18 @@ use tidegate_state::{
 };
 
 /// An [`Outline`] of each page, with the page's ID and name.
-pub(super) const OUTLINES: Documents<'static> = collection(Kind::PageOutline.name());
+pub(super) const OUTLINES: Documents<'static> = Documents::new(Kind::PageOutline.name());
 /// The earlier contents of pages.
-pub(super) const REVISIONS: Documents<'static> = collection(Kind::PageRevision.name());
+pub(super) const REVISIONS: Documents<'static> = Documents::new(Kind::PageRevision.name());
 /// An empty document for each API and for the portal. Every write of their pages rewrites it, so that two conflict.
-pub(super) const TREES: Documents<'static> = collection(Kind::PageTree.name());
+pub(super) const TREES: Documents<'static> = Documents::new(Kind::PageTree.name());
 /// The texts that subscribers have accepted, by digest. They are deleted with their API.
-pub(super) const ACCEPTED: Documents<'static> = collection(Kind::AcceptedTerms.name());
+pub(super) const ACCEPTED: Documents<'static> = Documents::new(Kind::AcceptedTerms.name());
 
 /// Pages and folders of one API, or of the portal.
 pub(super) const TREE_SIZE_MAX: usize = PAGE_MAX;
 /// Earlier revisions that are kept of a page.
 pub(super) const REVISIONS_MAX: u64 = 10;
-
-const fn collection(kind: &'static str) -> Documents<'static> {
-    Documents { kind, ..PAGES }
-}
 
 /// A page without its content.
 #[derive(Debug, Serialize, Deserialize)]

@@ -233,7 +233,7 @@ impl Creation<'_> {
         let (mut changed, gets_key) = match (open, self.origin) {
             (None, _) => {
                 let gets_key = check_new(new, plan, &record, application, self.origin)?;
-                webhook::check_plan(state, plan, &record)?;
+                webhook::check_plan(plan, &record)?;
                 let revision = 0;
                 (Changed { record, revision }, gets_key)
             }

@@ -10,7 +10,7 @@ use tidegate_proto::admin::v1::CreateSubscriptionRequest;
 use tidegate_sealing::SealingKey;
 use tidegate_state::{
     EnvironmentId, KeyRecord, Resource, StateReader, SubscriptionId, SubscriptionRecord,
-    SubscriptionStatus, level, query,
+    SubscriptionStatus,
 };
 use tidegate_telemetry::clock::now_ms;
 
@@ -130,27 +130,6 @@ impl Desired {
         !self.keys.is_empty()
     }
 
-    /// Takes over the expiries of a closed subscription's keys, and returns the hashes of those that must stay in it.
-    pub fn inherit_expiries(
-        &self,
-        state: &dyn StateReader,
-        environment: &EnvironmentId,
-        api: &DraftSummary,
-        closed: &Resource<SubscriptionRecord>,
-        expiries: &mut KeyExpiries<'_>,
-    ) -> Result<Vec<String>, AdminError> {
-        let mut kept = expiries.remember(&closed.value);
-        if query::feature_level(state)? >= level::UNLISTED_KEYS {
-            return Ok(Vec::new());
-        }
-        // Only the closed subscription can store the expiry of a key that its successor does not list.
-        for declared in &self.keys {
-            let listed = keys::new_record(state, environment, api, &declared.key, "")?;
-            kept.retain(|hash| *hash != listed.hash);
-        }
-        Ok(kept)
-    }
-
     /// Prepares a new subscription without keys. It is pending if the plan needs an approval, unless `is_accepted`.
     pub fn create(
         &self,
@@ -261,14 +240,7 @@ impl Desired {
                 notices.push(Notice::new(NoticeCode::KeyExpires, path, message));
             }
         }
-        let mut removed = remove_declared_keys(record, &listed);
-        if query::feature_level(state)? < level::UNLISTED_KEYS {
-            // An older leader would forget these expiries, so the keys stay in the subscription.
-            let expiring = Vec::from_iter(std::mem::take(&mut *expiries.unlisted).into_keys());
-            removed.retain(|key| expiring.contains(&key.hash));
-            record.keys.splice(..0, removed);
-            expire_keys(record, &expiring);
-        }
+        remove_declared_keys(record, &listed);
         check_capacity(record, expiries.unlisted.len())?;
         Ok(notices)
     }
@@ -287,19 +259,13 @@ pub fn retire(
             record.set_status(SubscriptionStatus::Closed);
         }
         remove_declared_keys(record, expiring);
-        expire_keys(record, expiring);
+        for key in &mut record.keys {
+            if expiring.contains(&key.hash) {
+                key.expires_ms = key.expires_ms.map(|ms| ms.min(now_ms()));
+            }
+        }
         Ok(())
     })
-}
-
-fn expire_keys(record: &mut SubscriptionRecord, expiring: &[String]) {
-    for key in record
-        .keys
-        .iter_mut()
-        .filter(|key| expiring.contains(&key.hash))
-    {
-        key.expires_ms = key.expires_ms.map(|ms| ms.min(now_ms()));
-    }
 }
 
 /// Returns the new expiry of a key. A description can postpone or remove only the one that it has `declared_before`.
@@ -334,13 +300,12 @@ fn check_key_count(count: usize) -> Result<(), AdminError> {
     }
 }
 
-/// Returns the removed keys.
-fn remove_declared_keys(record: &mut SubscriptionRecord, kept_hashes: &[String]) -> Vec<KeyRecord> {
-    Vec::from_iter(record.keys.extract_if(.., |key| {
-        key.revoked_ms.is_none()
-            && !kept_hashes.contains(&key.hash)
-            && key.id == declared_id(&record.id, key)
-    }))
+fn remove_declared_keys(record: &mut SubscriptionRecord, kept_hashes: &[String]) {
+    record.keys.retain(|key| {
+        key.revoked_ms.is_some()
+            || kept_hashes.contains(&key.hash)
+            || key.id != declared_id(&record.id, key)
+    });
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
     lookup, mint,
 };
 use tidegate_sasl::accounts::Accounts;
-use tidegate_state::{EnvironmentId, KeyRecord, StateReader, SubscriptionId, level, query};
+use tidegate_state::{EnvironmentId, KeyRecord, StateReader, SubscriptionId};
 use tidegate_telemetry::clock::now_ms;
 
 /// How long older keys still work after a renewal (as in Gravitee APIM 4.6).
@@ -45,7 +45,7 @@ pub(super) fn new_record(
     let pepper = api_key::pepper(state, &environment, key)?;
     let mut record = record(&pepper, key, seed, now_ms());
     let is_native = summary.kind.eq_ignore_ascii_case("native");
-    if is_native && query::feature_level(state)? >= level::SCRAM_KEYS {
+    if is_native {
         let accounts = Accounts::new(&environment.api_key_pepper).rotated(&pepper);
         let sealed = accounts.seal(key, &record.hash);
         record.scram = sealed.map_err(|error| AdminError::Internal(error.to_string()))?;

@@ -1,9 +1,7 @@
 //! Validates and seals the webhook of a subscription. Its credentials go no further than this module.
 
 use serde_json::Value;
-use tidegate_control_admin_core::{
-    AdminError, PlanSummary, mint::SecretDeriver, resource::check_level,
-};
+use tidegate_control_admin_core::{AdminError, PlanSummary, mint::SecretDeriver};
 use tidegate_control_auth::keys::PropertyKeys;
 use tidegate_model::{
     Violation,
@@ -14,9 +12,7 @@ use tidegate_sealing::{
     SealingKey,
     webhook::{Credential, SigningSecret},
 };
-use tidegate_state::{
-    EnvironmentId, SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level,
-};
+use tidegate_state::{EnvironmentId, SigningSecretRecord, SubscriptionRecord, WebhookRecord};
 
 const FIELD: &str = "consumer_configuration";
 const BYTES_MAX: usize = 256 * 1024;
@@ -143,7 +139,6 @@ pub(crate) fn signing_secret(mint: &SecretDeriver, seed: &str) -> Result<String,
 
 /// Checks that a new subscription has a webhook exactly if its plan is a push plan.
 pub(super) fn check_plan(
-    state: &dyn StateReader,
     plan: &PlanSummary,
     record: &SubscriptionRecord,
 ) -> Result<(), AdminError> {
@@ -153,9 +148,7 @@ pub(super) fn check_plan(
             "a callback URL: the plan is a push plan",
         )),
         (false, Some(_)) => Err(not_for_push_plan()),
-        // An older node would drop the webhook from the record.
-        (true, Some(_)) => check_level(state, "a webhook", level::WEBHOOKS),
-        (false, None) => Ok(()),
+        (true, Some(_)) | (false, None) => Ok(()),
     }
 }
 

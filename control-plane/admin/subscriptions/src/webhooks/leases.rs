@@ -17,9 +17,7 @@ use tidegate_proto::{
     raft::v1::PeerEdge,
     sync::v1::{WebhooksAsk, answer, ask},
 };
-use tidegate_state::{
-    ApiId, EnvironmentId, ResourceKind, StateReader, SubscriptionRecord, level, query,
-};
+use tidegate_state::{ApiId, EnvironmentId, ResourceKind, StateReader, SubscriptionRecord, query};
 use tidegate_sync::limits::shorten;
 use tokio::{
     sync::broadcast::{Receiver, error::RecvError},
@@ -238,7 +236,6 @@ impl Leases {
         let call = Call::internal("webhooks", WRITE_TIMEOUT);
         let prepare = move |state: &dyn StateReader| {
             let mut all = PreparedWrite::default();
-            let has_positions = query::feature_level(state)? >= level::WEBHOOK_POSITIONS;
             for (leased, update) in &updates {
                 let stored = query::subscription(state, &leased.environment, &leased.id)?;
                 let Some(stored) = stored.filter(|stored| {
@@ -247,7 +244,7 @@ impl Leases {
                     continue;
                 };
                 let write = change(state, &leased.environment, &stored, |record| {
-                    apply(update, record, has_positions);
+                    apply(update, record);
                     Ok(())
                 })?;
                 all.preconditions.extend(write.preconditions);
@@ -260,7 +257,7 @@ impl Leases {
     }
 }
 
-fn apply(update: &Update, record: &mut SubscriptionRecord, has_positions: bool) {
+fn apply(update: &Update, record: &mut SubscriptionRecord) {
     let Some(webhook) = &mut record.webhook else {
         return;
     };
@@ -278,9 +275,7 @@ fn apply(update: &Update, record: &mut SubscriptionRecord, has_positions: bool) 
         }
         Update::Fail { cause, position } => {
             webhook.failure_cause = shorten(cause).replace(char::is_control, " ");
-            if has_positions {
-                webhook.failure_position = shorten(position);
-            }
+            webhook.failure_position = shorten(position);
         }
         Update::Skipped => webhook.skip_position = None,
         Update::ReplayStarted => webhook.replay_from_ms = None,

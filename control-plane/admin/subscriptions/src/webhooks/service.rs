@@ -1,9 +1,7 @@
 //! The `WebhookService` handlers.
 
 use prost::Message as _;
-use tidegate_control_admin_core::{
-    AdminError, Call, WriteCall, environment, lookup, resource::check_level,
-};
+use tidegate_control_admin_core::{AdminError, Call, WriteCall, environment, lookup};
 use tidegate_control_distribution::edges::QueryError;
 use tidegate_model::{
     ErrorCode,
@@ -21,7 +19,7 @@ use tidegate_proto::{
 };
 use tidegate_sealing::webhook::Credential;
 use tidegate_state::{
-    EnvironmentId, SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord, level,
+    EnvironmentId, SigningSecretRecord, StateReader, SubscriptionRecord, WebhookRecord,
 };
 use tidegate_telemetry::clock::now_ms;
 use tonic::{Request, Response, Status};
@@ -78,11 +76,11 @@ impl WebhookService {
         Ok(Response::new(subscription))
     }
 
-    /// As [`Self::edit`], for the request of `method`, which needs the feature level `level`.
+    /// As [`Self::edit`], for the request of `method`.
     async fn act(
         &self,
         request: Request<SubscriptionActionRequest>,
-        (method, level): (&'static str, u32),
+        method: &'static str,
         edit: fn(&mut WebhookRecord) -> Result<(), AdminError>,
     ) -> Result<Response<Subscription>, Status> {
         let (call, body) = WriteCall::accept(request, method)?;
@@ -90,10 +88,7 @@ impl WebhookService {
             &call,
             environment(&body.environment)?,
             body.id,
-            move |state, _, webhook| {
-                check_level(state, method, level)?;
-                edit(webhook)
-            },
+            move |_, _, webhook| edit(webhook),
         )
         .await
     }
@@ -105,7 +100,7 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.act(request, ("RestartWebhook", level::WEBHOOKS), |webhook| {
+        self.act(request, "RestartWebhook", |webhook| {
             require_failure(webhook).map(|()| restart(webhook))
         })
         .await
@@ -115,23 +110,19 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.act(
-            request,
-            ("SkipWebhookMessage", level::WEBHOOK_POSITIONS),
-            |webhook| {
-                require_failure(webhook)?;
-                if webhook.failure_position.is_empty() {
-                    return Err(AdminError::precondition(
-                        ErrorCode::NoFailedMessage,
-                        "no message blocks the subscription: remove the cause, and restart it",
-                    ));
-                }
-                let position = webhook.failure_position.clone();
-                restart(webhook);
-                webhook.skip_position = Some(position);
-                Ok(())
-            },
-        )
+        self.act(request, "SkipWebhookMessage", |webhook| {
+            require_failure(webhook)?;
+            if webhook.failure_position.is_empty() {
+                return Err(AdminError::precondition(
+                    ErrorCode::NoFailedMessage,
+                    "no message blocks the subscription: remove the cause, and restart it",
+                ));
+            }
+            let position = webhook.failure_position.clone();
+            restart(webhook);
+            webhook.skip_position = Some(position);
+            Ok(())
+        })
         .await
     }
 
@@ -139,14 +130,10 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.act(
-            request,
-            ("StopWebhook", level::WEBHOOK_POSITIONS),
-            |webhook| {
-                webhook.is_stopped = true;
-                Ok(())
-            },
-        )
+        self.act(request, "StopWebhook", |webhook| {
+            webhook.is_stopped = true;
+            Ok(())
+        })
         .await
     }
 
@@ -154,14 +141,10 @@ impl webhook_service_server::WebhookService for WebhookService {
         &self,
         request: Request<SubscriptionActionRequest>,
     ) -> Result<Response<Subscription>, Status> {
-        self.act(
-            request,
-            ("StartWebhook", level::WEBHOOK_POSITIONS),
-            |webhook| {
-                start(webhook);
-                Ok(())
-            },
-        )
+        self.act(request, "StartWebhook", |webhook| {
+            start(webhook);
+            Ok(())
+        })
         .await
     }
 

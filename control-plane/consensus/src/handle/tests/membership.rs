@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tidegate_proto::raft::v1::ClusterStamp;
 use tidegate_state::{
-    NodeRecord, Op, Reply, Table, Txn, Write, level,
+    NodeRecord, Op, Reply, Table, Txn, Write,
     op::{PutCluster, PutNode, SetFeatureLevel},
     query,
 };
@@ -50,10 +50,7 @@ async fn cluster_with_node_records(size: u64) -> Cluster {
             epoch: 1,
         }
         .into(),
-        SetFeatureLevel {
-            level: level::SUPPORTED,
-        }
-        .into(),
+        SetFeatureLevel::SUPPORTED.into(),
     ];
     ops.extend((1..=size).map(|id| record(id, false)));
     propose(&cluster, 1, ops).await;

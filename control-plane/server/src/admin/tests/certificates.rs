@@ -179,7 +179,7 @@ fn a_certificate_leaves_the_edges_with_its_api_unless_another_api_needs_it() {
 }
 
 #[test]
-fn invalid_uploads_and_older_levels_are_rejected() {
+fn invalid_uploads_are_rejected() {
     let (mut cluster, good) = (teams("a.test/a"), uploaded("a", "a.test"));
     let other_key = uploaded("a", "a.test")["spec"]["key"].take();
     assert_rejected(
@@ -187,19 +187,8 @@ fn invalid_uploads_and_older_levels_are_rejected() {
         "key of the first certificate",
     );
     assert_rejected(
-        cluster.deploy(
-            "ada",
-            &[with(good.clone(), "spec.hosts", json!(["c.test"]))],
-        ),
+        cluster.deploy("ada", &[with(good, "spec.hosts", json!(["c.test"]))]),
         "names of the certificate",
-    );
-    assert_rejected(
-        Cluster::at_level(5).deploy(ADMIN, &[with(good, "spec.api", Value::Null)]),
-        "FEATURE_LEVEL",
-    );
-    assert_rejected(
-        Cluster::at_level(5).deploy(ADMIN, &[api("a", "*.a.test/")]),
-        "FEATURE_LEVEL",
     );
 }
 
@@ -261,13 +250,6 @@ fn a_certificate_gets_the_tags_of_its_api_and_follows_its_owning_group() {
 
 #[test]
 fn beside_an_api_without_a_host_a_team_gets_a_fallback_until_an_administrator_grants_the_host() {
-    let mut cluster = Cluster::at_level(6);
-    cluster.deploy("ada", &[api("a", "/a")]).unwrap();
-    cluster.deploy("bob", &[api("b", "b.test/b")]).unwrap();
-    assert_rejected(
-        cluster.deploy("bob", &[uploaded("b", "b.test")]),
-        "CLAIM_TAKEN",
-    );
     let mut cluster = teams("/a");
     assert_rejected(
         cluster.deploy("bob", &[uploaded("b", "c.test")]),

@@ -48,7 +48,7 @@ impl Cluster {
         let mut cluster = Self {
             state: IndexedState::default(),
             diff: None,
-            rules: write_rules(&Scorer::default(), audit, Default::default()),
+            rules: write_rules(&Scorer::default(), audit, None),
             index: 0,
         };
         let ops = vec![

@@ -4,31 +4,30 @@ use std::{collections::BTreeSet, time::Duration};
 
 use prost::Message as _;
 use serde_json::{Value, json};
-use tidegate_control_admin_apis::apis::state_change;
+use tidegate_check::Requirement;
+use tidegate_control_admin_apis::{apis::state_change, deployments::FeatureLevels};
 use tidegate_control_admin_cluster::tenants::{
-    ClusterReports, PublishSwitchTimes, SwitchOnOlderEdges, apis_with_ignored_tenants,
-    apis_without_producer_tags, update_switch_times,
+    ClusterReports, SwitchOnOlderEdges, apis_with_ignored_tenants, update_switch_times,
 };
 use tidegate_control_admin_core::{
     AdminError, Call, PendingWrite, PreparedWrite, WriteRule, lookup,
 };
 use tidegate_control_distribution::rollouts::{Rollout, TenantWaves};
-use tidegate_model::{ProducerTags, SwitchTimes, edge_requirement};
+use tidegate_model::{ProducerTags, SwitchTimes, release};
 use tidegate_proto::{
-    admin::v1::{ApplyRequest, ApplyResult},
+    admin::v1::ApplyResult,
     raft::v1::PeerEdge,
     report::v1::{ActiveCluster, ApiReport, HealthReport},
     sync::v1::{TenantSelector, Wave, Waves},
 };
 use tidegate_state::{
-    ApiId, AssetKind, Op, RolloutSubject, Txn, level,
+    ApiId, AssetKind, Op, RolloutSubject, Txn,
     op::{DeleteApi, Deploy, DeployAsset, EndRollout, PutWaves},
     query,
 };
 
 use super::{
     cluster::{ADMIN, Cluster, ENV, dictionary, manifest, with},
-    impact::breaking,
     moved_topics::warns,
     rules::assert_rejected,
 };
@@ -253,28 +252,10 @@ fn a_cluster_cannot_come_to_depend_on_a_running_rollout() {
     );
 }
 
-#[test]
-fn older_edges_reject_an_api_with_a_choice_of_endpoints() {
-    for (endpoints, is_marked) in [("a", false), ("a=eu", true), ("a b", true)] {
-        let mut cluster = Cluster::at_level(level::EDGE_REQUIREMENTS - 1);
-        if is_marked {
-            assert_rejected(cluster.deploy(ADMIN, &[orders(endpoints)]), "raise-level");
-        }
-        cluster.raise_level();
-        cluster.deploy(ADMIN, &[orders(endpoints)]).unwrap();
-        assert_eq!(
-            edge_requirement::is_marked(&live_object(&cluster)),
-            is_marked,
-            "{endpoints}"
-        );
-    }
-}
-
 /// Returns a cluster in which 0.2.0 has deployed `a=eu`.
 fn with_ignored_tenants() -> Cluster {
-    let mut cluster = Cluster::at_level(level::TENANT_WAVES - 1);
+    let mut cluster = Cluster::new();
     cluster.deploy(ADMIN, &[orders("a")]).unwrap();
-    // Only an older node deploys tenants at this level.
     let mut object = live_object(&cluster);
     object["definition"]["endpointGroups"][0]["endpoints"][0]["tenants"] = json!(["eu"]);
     object["deployment_number"] = json!(2);
@@ -291,16 +272,6 @@ fn with_ignored_tenants() -> Cluster {
     };
     cluster.commit(ADMIN, write).unwrap();
     cluster
-}
-
-#[test]
-fn a_switch_has_one_wave_while_an_older_node_may_lead() {
-    let mut cluster = with_ignored_tenants();
-    for document in [strategy(), orders("b")] {
-        cluster.deploy(ADMIN, &[document]).unwrap();
-    }
-    let stored = Rollout::read(&cluster.state, ENV, &RolloutSubject::api("orders"));
-    assert_eq!(stored.unwrap().unwrap().value.strategy.waves.len(), 1);
 }
 
 /// Passes an operation through the write rules.
@@ -401,16 +372,6 @@ fn a_tenant_switches_with_its_wave_and_with_the_end_of_the_rollout() {
 }
 
 #[test]
-fn a_switch_that_older_nodes_cannot_publish_says_so() {
-    let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
-    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
-    // Only the switch that 0.2.0 allowed is possible.
-    assert_rejected(cluster.deploy(ADMIN, &[orders("b a")]), "raise-level");
-    assert!(findings(cluster.deploy(ADMIN, &[orders("b")])).contains("raise-level"));
-    assert_eq!(switch_times(&cluster), None);
-}
-
-#[test]
 fn ignored_tenants_count_from_the_next_deployment() {
     let mut cluster = with_ignored_tenants();
     let listed = |cluster: &Cluster| apis_with_ignored_tenants(&cluster.state, ENV).unwrap();
@@ -423,9 +384,7 @@ fn ignored_tenants_count_from_the_next_deployment() {
             state_change(ENV, &id, live, started).unwrap(),
         );
     }
-    cluster.raise_level();
     assert_eq!(listed(&cluster), ["DEFAULT/orders"]);
-    assert!(!edge_requirement::is_marked(&live_object(&cluster)));
 
     let next = with(orders("a=eu"), "spec.apiVersion", "2");
     assert_eq!(
@@ -433,7 +392,6 @@ fn ignored_tenants_count_from_the_next_deployment() {
         "edges whose tenant no endpoint names stop serving the API"
     );
     assert_eq!(listed(&cluster), [""; 0]);
-    assert!(edge_requirement::is_marked(&live_object(&cluster)));
 }
 
 #[test]
@@ -445,158 +403,67 @@ fn a_switch_in_steps_is_published_when_the_former_server_goes() {
     }
 }
 
-/// A connected edge of 0.2.0 with these sharding tags.
-struct OlderEdge(&'static [&'static str]);
+/// A connected edge with this version and sharding tag. The tests treat a second endpoint as a new setting.
+struct OlderEdge(&'static str, Option<&'static str>);
 
 impl WriteRule for OlderEdge {
     fn apply(&self, write: &mut PendingWrite<'_>) -> Result<(), AdminError> {
+        let requirements = |_, document: &Value| {
+            let second = document.pointer("/endpointGroups/0/endpoints/1");
+            Vec::from_iter(second.map(|_| Requirement {
+                level: release::SUPPORTED,
+                path: String::new(),
+            }))
+        };
+        FeatureLevels { requirements }.apply(write)?;
         let edge = PeerEdge {
             environment: ENV.as_str().to_owned(),
-            tags: self.0.iter().map(|it| (*it).to_owned()).collect(),
+            version: self.0.to_owned(),
+            tags: Vec::from_iter(self.1.map(str::to_owned)),
             ..PeerEdge::default()
         };
-        let edges = vec![edge];
-        SwitchOnOlderEdges::check(write.state, &write.prepared.ops, &edges)?;
-        // The cluster's own rule knows no edges.
-        write
-            .records
-            .ops
-            .retain(|op| !matches!(op, Op::PutSwitchTimes(_)));
-        PublishSwitchTimes::publish(write, || edges)
+        SwitchOnOlderEdges::check(write.state, &write.prepared.ops, &[edge])
     }
-}
-
-/// Deploys each version, and then connects the edge.
-fn with_older_edge(history: &[&str], edge: OlderEdge) -> Cluster {
-    let mut cluster = Cluster::new();
-    cluster
-        .deploy(ADMIN, &[dictionary("d", "a.test:9092")])
-        .unwrap();
-    for endpoints in history {
-        cluster.deploy(ADMIN, &[orders(endpoints)]).unwrap();
-    }
-    cluster.rules.rules.push(Box::new(edge));
-    cluster
 }
 
 #[test]
-fn an_older_edge_holds_up_only_a_switch_that_leaves_it_on_another_cluster() {
-    let entry = || dictionary("d", "b.test:9092");
-    for (history, next, is_rejected) in [
-        (["a", "a b"], orders("b a"), true),
-        (["a", "b+a c"], orders("b c"), true),
-        (["a", "read c"], entry(), true),
-        // It follows.
-        (["a", "a+b"], orders("a"), false),
-        (["a", "b"], orders("a"), false),
-        (["a", "a b"], orders("b"), false),
-        (["a", "read"], entry(), false),
-        (["read", "read c"], entry(), false),
-        // The others return to its cluster.
-        (["a", "b a"], orders("a b"), false),
-        // It has never served the API.
-        (["a c", "a b"], orders("b a"), false),
-        (["a c", "read c"], entry(), false),
+fn an_older_edge_holds_up_only_a_switch_that_it_would_not_follow() {
+    let (older, entry) = (
+        || OlderEdge("0.3.0", None),
+        || dictionary("d", "b.test:9092"),
+    );
+    for (edge, live, next, is_rejected) in [
+        (older(), "a", vec![orders("b a")], true),
+        (older(), "read c", vec![entry()], true),
+        // A failed gate would return to the version that it cannot read.
+        (older(), "a b", vec![strategy(), orders("b")], true),
+        (older(), "a b", vec![orders("b")], false),
+        (older(), "a", vec![orders("a b")], false),
+        (older(), "read", vec![entry()], false),
+        (
+            OlderEdge("0.3.0", Some("other")),
+            "a",
+            vec![orders("b a")],
+            false,
+        ),
+        (OlderEdge("0.4.0", None), "a", vec![orders("b a")], false),
     ] {
-        let result = with_older_edge(&history, OlderEdge(&[])).deploy(ADMIN, &[next]);
-        match is_rejected {
-            true => assert_rejected(result, "would keep the old Kafka cluster"),
-            false => assert!(result.is_ok(), "{history:?}: {result:?}"),
+        let mut cluster = Cluster::new();
+        cluster.rules.rules.push(Box::new(edge));
+        cluster
+            .deploy(ADMIN, &[dictionary("d", "a.test:9092")])
+            .unwrap();
+        cluster.deploy(ADMIN, &[orders(live)]).unwrap();
+        let results = next
+            .chunks(1)
+            .map(|document| cluster.deploy(ADMIN, document));
+        let result = results.reduce(Result::and).unwrap();
+        if is_rejected {
+            assert_rejected(result, "would not follow this switch");
+        } else {
+            assert!(result.is_ok(), "{live}: {result:?}");
         }
     }
-}
-
-#[test]
-fn an_older_edge_with_other_tags_holds_up_no_switch() {
-    let mut cluster = with_older_edge(&["a", "a b"], OlderEdge(&["other"]));
-    cluster.deploy(ADMIN, &[orders("b a")]).unwrap();
-}
-
-#[test]
-fn no_rollback_leaves_an_older_edge_on_another_cluster() {
-    let mut cluster = with_older_edge(&["a b"], OlderEdge(&[]));
-    let live = query::live(&cluster.state, ENV, "api", "orders").unwrap();
-    let mut object = live_object(&cluster);
-    object["deployment_number"] = json!(3);
-    cluster.deploy(ADMIN, &[orders("b")]).unwrap();
-    let rollback = Deploy {
-        environment: ENV.clone(),
-        api_id: ApiId::unchecked("orders"),
-        number: 3,
-        rollback_of: 1,
-        object: object.to_string().into(),
-        plan_tags: live.unwrap().value.plan_tags,
-        ..Deploy::default()
-    };
-    let edge = PeerEdge {
-        environment: ENV.as_str().to_owned(),
-        ..PeerEdge::default()
-    };
-    let result = SwitchOnOlderEdges::check(&cluster.state, &[rollback.into()], &[edge]);
-    assert!(result.is_err_and(|error| error.to_string().contains("would keep the old")));
-
-    // A failed gate cannot be rejected, so its rollout is.
-    let mut cluster = with_older_edge(&["a b"], OlderEdge(&[]));
-    cluster.deploy(ADMIN, &[strategy()]).unwrap();
-    assert_rejected(cluster.deploy(ADMIN, &[orders("b")]), "could not return");
-}
-
-#[test]
-fn producers_get_tags_only_where_no_older_edge_serves_them() {
-    use ProducerTags::{Issued, Off, Required};
-
-    // Each pair has the tags, and whether a switch is announced.
-    for (old, new, alone, beside_older) in [
-        ("a", "a+b", (Issued, false), (Off, false)),
-        ("a+b", "a", (Issued, true), (Off, false)),
-        ("a", "b", (Required, true), (Off, true)),
-        ("a", "a b", (Issued, false), (Off, false)),
-    ] {
-        for (edge, expected) in [
-            (OlderEdge(&["other"]), alone),
-            (OlderEdge(&[]), beside_older),
-        ] {
-            let mut cluster = with_older_edge(&[old], edge);
-            cluster.deploy(ADMIN, &[orders(new)]).unwrap();
-            let times = published(&cluster).unwrap_or_default();
-            assert_eq!(
-                (times.producer_tags, times.has_switch()),
-                expected,
-                "{old} to {new}"
-            );
-        }
-    }
-}
-
-#[test]
-fn tags_follow_the_level_and_the_older_edges_without_a_deployment() {
-    let reports = ClusterReports::default();
-    let has_tags_after = |cluster: &mut Cluster, older: &[PeerEdge], is_complete: bool| {
-        let write = update_switch_times(&cluster.state, older, is_complete, &reports).unwrap();
-        if !write.ops.is_empty() {
-            cluster.commit(ADMIN, write).unwrap();
-        }
-        let next = update_switch_times(&cluster.state, older, is_complete, &reports).unwrap();
-        assert!(next.ops.is_empty());
-        apis_without_producer_tags(&cluster.state)
-            .unwrap()
-            .is_empty()
-    };
-    let older = [PeerEdge {
-        environment: ENV.as_str().to_owned(),
-        ..PeerEdge::default()
-    }];
-    let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
-    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
-    assert!(!has_tags_after(&mut cluster, &[], true));
-    cluster.raise_level();
-    assert!(!has_tags_after(&mut cluster, &older, true));
-    assert!(!has_tags_after(&mut cluster, &[], false));
-    assert!(has_tags_after(&mut cluster, &[], true));
-
-    cluster.deploy(ADMIN, &[orders("b")]).unwrap();
-    assert!(!has_tags_after(&mut cluster, &older, false));
-    assert_eq!(switch_times(&cluster), Some([Some(0); 3]));
 }
 
 #[test]
@@ -629,7 +496,7 @@ fn reported_clusters_are_written_once_and_announce_no_switch() {
             },
         );
     }
-    let update = |it: &Cluster| update_switch_times(&it.state, &[], true, &reports).unwrap();
+    let update = |it: &Cluster| update_switch_times(&it.state, &reports).unwrap();
     let mut cluster = Cluster::new();
     cluster.deploy(ADMIN, &[orders("a")]).unwrap();
     let write = update(&cluster);
@@ -640,34 +507,6 @@ fn reported_clusters_are_written_once_and_announce_no_switch() {
     let changes = Vec::from_iter(times.clusters.all().iter().map(|it| it.changed_ms));
     assert_eq!(changes, [None, Some(7)]);
     assert!(!times.has_switch());
-}
-
-#[test]
-fn a_switch_without_tags_is_breaking() {
-    let v2 = |endpoints: &str| {
-        let mut manifest = orders(endpoints);
-        manifest["apiVersion"] = json!("tidegate/v2");
-        [manifest]
-    };
-    let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
-    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
-    assert!(breaking(cluster.deploy(ADMIN, &[orders("a+b")])).is_empty());
-    assert_eq!(
-        breaking(cluster.deploy(ADMIN, &[orders("c")])),
-        ["cluster-changes"]
-    );
-    cluster.raise_level();
-    assert!(breaking(cluster.deploy(ADMIN, &[orders("d")])).is_empty());
-
-    // The cluster's own rule knows no edges, so only the level can make a switch breaking.
-    let mut cluster = Cluster::at_level(level::SWITCH_TIMES - 1);
-    cluster.deploy(ADMIN, &[orders("a")]).unwrap();
-    assert_rejected(cluster.draft(ADMIN, &v2("b")), "--allow-breaking");
-    let allowed = ApplyRequest {
-        allow_breaking: true,
-        ..ApplyRequest::default()
-    };
-    cluster.apply(ADMIN, &v2("b"), allowed).unwrap();
 }
 
 #[test]

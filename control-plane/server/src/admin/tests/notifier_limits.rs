@@ -2,7 +2,6 @@
 
 use serde_json::{Value, json};
 use tidegate_control_notify::outbox;
-use tidegate_state::level;
 
 use super::cluster::{ADMIN, Cluster, ENV, api, manifest};
 
@@ -16,13 +15,10 @@ fn notifier(number: usize, api: Option<String>) -> Value {
 
 #[test]
 fn the_notifiers_of_apis_do_not_use_up_those_of_the_environment() {
-    let mut cluster = Cluster::at_level(level::NOTIFIERS_PER_API - 1);
+    let mut cluster = Cluster::new();
     let apis = Vec::from_iter((0..26).map(|n| api(&format!("a{n}"), &format!("/a{n}"))));
     cluster.draft(ADMIN, &apis).unwrap();
     let owned = Vec::from_iter((0..260).map(|n| notifier(n, Some(format!("a{}", n / 10)))));
-    let rejection = cluster.draft(ADMIN, &owned).unwrap_err().to_string();
-    assert!(rejection.contains("feature level 7"), "{rejection}");
-    cluster.raise_level();
     let stored = cluster.draft(ADMIN, &owned).unwrap();
 
     cluster.deploy(ADMIN, &apis[25..]).unwrap();

@@ -2,7 +2,6 @@
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::testing::assert_rejected;
-use tidegate_state::level;
 
 use super::cluster::{ADMIN, Cluster, api, manifest, with};
 
@@ -37,10 +36,8 @@ fn only_its_groups_add_or_remove_a_restricted_tag() {
 }
 
 #[test]
-fn a_restriction_needs_the_level_a_valid_tag_and_the_permission() {
-    let mut cluster = Cluster::at_level(level::RESTRICTED_TAGS - 1);
-    assert_rejected(cluster.draft(ADMIN, &settings("dmz")), "a restricted tag");
-    cluster.raise_level();
+fn a_restriction_needs_a_valid_tag_and_the_permission() {
+    let mut cluster = Cluster::new();
     assert!(cluster.draft(ADMIN, &settings("!dmz")).is_err());
     let role = json!({"scope": "ENVIRONMENT", "permissions": {"SETTINGS": "CRUD"}});
     cluster

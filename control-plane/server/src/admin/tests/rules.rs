@@ -4,6 +4,7 @@ use serde_json::json;
 use tidegate_control_admin_cluster::cluster::isolation_findings;
 use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResult, apply_result::Outcome};
+use tidegate_state::{Op, record::AssetSharing};
 
 use super::cluster::{
     ADMIN, Cluster, ENV, api, dictionary, group, manifest, members, running, with,
@@ -208,17 +209,27 @@ fn a_group_is_used_by_its_members_and_changed_by_its_owners() {
 
 #[test]
 fn a_group_from_before_the_upgrade_belongs_to_its_users_until_it_is_transferred() {
-    let mut cluster = Cluster::at_level(tidegate_state::level::USERS);
+    let mut cluster = Cluster::new();
     let transfer = [members(
         "shared-policy-group/g",
         json!([{"user": "bob", "roles": ["PRIMARY_OWNER"]}]),
     )];
-    cluster.deploy("bob", &[group("g", "guard", "1")]).unwrap();
+    let request = ApplyRequest {
+        deploy: true,
+        ..ApplyRequest::default()
+    };
+    let (mut write, _) = cluster
+        .prepare(ADMIN, &[group("g", "guard", "1")], request)
+        .unwrap();
+    for op in &mut write.ops {
+        if let Op::PutAsset(put) = op {
+            put.record.set_sharing(AssetSharing::Unspecified);
+        }
+    }
+    cluster.commit(ADMIN, write).unwrap();
     cluster
         .deploy("ada", &[running(api("pay", "/pay"), "guard")])
         .unwrap();
-    assert_rejected(cluster.draft(ADMIN, &transfer), "needs feature level 6");
-    cluster.raise_level();
     assert_rejected(
         cluster.draft("bob", &[group("g", "guard", "2")]),
         "can edit all of them",

@@ -13,7 +13,7 @@ use super::{
     receive::Received,
 };
 use crate::{
-    limits::{FEATURE_LEVEL, NACK_ITEMS_MAX, NACK_NAMED_MAX, shorten},
+    limits::{NACK_ITEMS_MAX, NACK_NAMED_MAX, PROTOCOL_VERSION, shorten},
     wire::position_to_wire,
 };
 
@@ -30,7 +30,7 @@ pub(super) fn hello(info: &EdgeInfo, held: Option<&VerifiedView>, keyset_version
         region: info.region.clone(),
         environment: info.environment.clone(),
         tags: info.tags.clone(),
-        feature_level: FEATURE_LEVEL,
+        feature_level: PROTOCOL_VERSION,
         held: held.map(|manifest| position_to_wire(&manifest.position())),
         held_view_id: held
             .map(|manifest| manifest.view_id.clone())

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     entitlement::{granted, grants_view, view_id},
-    limits::{FEATURE_LEVEL, SOURCES_MAX, VIEW_BYTES_MAX, VIEW_OBJECTS_MAX, shorten},
+    limits::{PROTOCOL_VERSION, SOURCES_MAX, VIEW_BYTES_MAX, VIEW_OBJECTS_MAX, shorten},
     timers::HeartbeatTimer,
     wire::{keyset_from_wire, manifest_from_wire, position_from_wire},
 };
@@ -321,7 +321,7 @@ impl EdgeSession {
             &signed,
             &stream.view_id,
             min_position.as_ref(),
-            FEATURE_LEVEL,
+            PROTOCOL_VERSION,
         )?;
         if manifest.objects > VIEW_OBJECTS_MAX || manifest.bytes > VIEW_BYTES_MAX {
             return Err(Alarm::new(

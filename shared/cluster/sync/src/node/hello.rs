@@ -1,9 +1,10 @@
 //! Validation of an edge's `Hello`.
 
+use tidegate_model::release;
 use tidegate_proto::sync::v1::{Hello, UnsafeSetting};
 use tidegate_view::{Hash, Position};
 
-use crate::limits::{EDGE_ID_CHARS_MAX, FEATURE_LEVEL_WRITTEN, MAP_ENTRIES_MAX, TAGS_MAX, shorten};
+use crate::limits::{EDGE_ID_CHARS_MAX, MAP_ENTRIES_MAX, PROTOCOL_VERSION, TAGS_MAX, shorten};
 
 /// Longest tag, boot ID, version, region or environment ID an edge may send.
 const FIELD_CHARS_MAX: usize = 128;
@@ -94,13 +95,14 @@ pub enum HelloError {
     /// A field is empty, too long, or of the wrong shape.
     #[error("the field {0} of Hello is missing or malformed")]
     Malformed(&'static str),
-    /// The edge decodes only older objects than this cluster writes.
+    /// The edge's release would ignore settings that nodes no longer mark.
     #[error(
-        "the edge decodes feature level {edge}, the cluster writes {FEATURE_LEVEL_WRITTEN}: upgrade the edge"
+        "this edge runs release {version}, and the nodes support edges from {}: upgrade the edge",
+        release::version_of(release::MINIMUM)
     )]
     LevelTooOld {
-        /// Level of the edge.
-        edge: u32,
+        /// The version that the edge reports.
+        version: String,
     },
 }
 
@@ -118,12 +120,12 @@ impl HelloError {
 /// Checks shape and bounds of every field of `hello`.
 ///
 /// # Errors
-/// Names the first field that is out of bounds, or the level when it is too old.
+/// Names the first field that is out of bounds, or the edge's release when it is too old.
 pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
     check_bounds(&hello)?;
-    if hello.feature_level < FEATURE_LEVEL_WRITTEN {
+    if hello.feature_level < PROTOCOL_VERSION || release::level_of(&hello.version).is_none() {
         return Err(HelloError::LevelTooOld {
-            edge: hello.feature_level,
+            version: hello.version,
         });
     }
     let held = match hello.held {
@@ -216,7 +218,7 @@ mod tests {
     fn hello() -> Hello {
         Hello {
             edge_id: "edge-1".to_owned(),
-            feature_level: FEATURE_LEVEL_WRITTEN,
+            feature_level: PROTOCOL_VERSION,
             ..Hello::default()
         }
     }
@@ -328,8 +330,21 @@ mod tests {
             });
             checked.map(drop).map_err(|rejected| rejected.code())
         };
-        assert_eq!(check(FEATURE_LEVEL_WRITTEN), Ok(()));
-        assert_eq!(check(FEATURE_LEVEL_WRITTEN + 1), Ok(()), "a newer one");
-        assert_eq!(check(FEATURE_LEVEL_WRITTEN - 1), Err("LEVEL_TOO_OLD"));
+        assert_eq!(check(PROTOCOL_VERSION), Ok(()));
+        assert_eq!(check(PROTOCOL_VERSION + 1), Ok(()), "a newer one");
+        assert_eq!(check(PROTOCOL_VERSION - 1), Err("LEVEL_TOO_OLD"));
+    }
+
+    #[test]
+    fn only_edges_from_the_previous_release_on_are_admitted() {
+        let check = |version: &str| {
+            let version = version.to_owned();
+            check_hello(Hello { version, ..hello() })
+        };
+        check("0.3.0+7cea6187").unwrap();
+        assert_eq!(
+            check("0.2.0").unwrap_err().to_string(),
+            "this edge runs release 0.2.0, and the nodes support edges from 0.3.0: upgrade the edge"
+        );
     }
 }

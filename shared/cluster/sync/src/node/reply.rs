@@ -1,6 +1,5 @@
 //! Constructors of a node's messages, and of reports from an edge's messages.
 
-use tidegate_model::edge_requirement::explain_rejection;
 use tidegate_proto::sync::v1::{Activate, NodeMessage, node_message};
 use tidegate_view::{Hash, Position};
 
@@ -30,7 +29,7 @@ pub(super) fn nacked(
                 id: shorten(&item.id),
                 code: shorten(&item.code),
                 path: shorten(&item.path),
-                message: shorten(&explain_rejection(&item.message)),
+                message: shorten(&item.message),
                 kept_deployment: Some(item.kept_deployment).filter(|number| *number != 0),
             })
         })

@@ -8,7 +8,7 @@ use tidegate_view::{StagedView, TrustedKeyset, VerifiedView, ViewTree, diff, obj
 
 use super::world::{ControlPlane, VIEW};
 use crate::{
-    limits::FEATURE_LEVEL,
+    limits::PROTOCOL_VERSION,
     selection::{Selection, WaveSelector},
     waves::{CANDIDATE_KIND, EdgeLabels, WAVES_KIND},
 };
@@ -27,7 +27,9 @@ fn view(objects: &[(&str, &[u8])]) -> Arc<VerifiedView> {
     let plane = ControlPlane::new();
     let signed = plane.sign(1, tree, VIEW, &plane.signer).manifest;
     let trusted = TrustedKeyset::establish(&plane.pin, &plane.keysets).unwrap();
-    let manifest = trusted.verify(&signed, VIEW, None, FEATURE_LEVEL).unwrap();
+    let manifest = trusted
+        .verify(&signed, VIEW, None, PROTOCOL_VERSION)
+        .unwrap();
     Arc::new(staged.finish(manifest).unwrap())
 }
 

@@ -9,7 +9,7 @@ use tidegate_model::{
 };
 use tidegate_policies::{Keywords, has_effect};
 
-use super::node::Node;
+use crate::schema_node::Node;
 
 /// A place in a document where the editions have different defaults.
 #[derive(Clone, Debug, PartialEq)]

@@ -15,12 +15,11 @@ use super::{
     defaults::write_defaults,
     inference::complete_selectors,
     names::{Names, field_names, suggesting},
-    node::Node,
     overrides,
     short_forms::Expansion,
     strictness::{self, merge},
 };
-use crate::limits::VIOLATIONS_MAX;
+use crate::{limits::VIOLATIONS_MAX, schema_node::Node};
 
 const TOP_FIELDS: [&str; 4] = ["apiVersion", "kind", "metadata", "spec"];
 

@@ -9,7 +9,6 @@ mod file;
 mod inference;
 mod manifest;
 mod names;
-mod node;
 mod overrides;
 mod short_forms;
 mod strictness;

@@ -12,8 +12,10 @@ use tidegate_model::{
 };
 use tidegate_policies::{Keywords, find_security};
 
-use super::node::{Node, plugin, plugins};
-use crate::limits::VIOLATIONS_MAX;
+use crate::{
+    limits::VIOLATIONS_MAX,
+    schema_node::{Node, plugin, plugins},
+};
 
 /// Lists the unknown fields, plugins and words of a value, each with the nearest valid name.
 #[must_use]

@@ -166,15 +166,6 @@ impl Condition {
         matches!(self, Self::WebhookBacklog { .. } | Self::WebhookFailed)
     }
 
-    /// Whether it watches only Kafka requests or records.
-    #[must_use]
-    pub fn is_about_kafka(&self) -> bool {
-        matches!(
-            self,
-            Self::KafkaRejectionRate { .. } | Self::KafkaUnreadableRecords { .. }
-        )
-    }
-
     /// Reads the field `condition` of an alert.
     pub(super) fn read(alert: &JsonCursor<'_>) -> Option<Self> {
         let Some(at) = alert.field("condition") else {

@@ -331,7 +331,7 @@ codes! {
             => "Check `tidegate cluster status` before repeating the change.",
         TransferFailed = "TRANSFER_FAILED": "The leadership was not transferred."
             => "Choose a voter that is reachable and up to date.",
-        EdgesTooOld = "EDGES_TOO_OLD": "Connected edges cannot follow a rotation of secrets."
+        EdgesTooOld = "EDGES_TOO_OLD": "Connected edges cannot follow a rotation of secrets. Only nodes of 0.3.0 report it."
             => "Upgrade or revoke the edges that the message names.",
         BackupRunning = "BACKUP_RUNNING": "The node is already making a backup."
             => "Wait, or use another node.",

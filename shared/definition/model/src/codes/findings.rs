@@ -116,10 +116,10 @@ codes! {
             => "Check its destination, then change or delete the notifier.",
         ConsumerGroupShared = "CONSUMER_GROUP_SHARED": "Several APIs read a topic in the same consumer groups."
             => "Set `consumer.groupScope`.",
-        TenantsIgnored = "TENANTS_IGNORED": "A Kafka API was deployed before feature level 7, so edges of all tenants use its endpoint despite its `tenants`."
-            => "Check or remove `tenants`, and deploy the API at level 7.",
-        ProducerTagsOff = "PRODUCER_TAGS_OFF": "The transactional producers of a Kafka API get no tags, because an edge before 0.3.0 may serve it."
-            => "Upgrade or stop such edges, and raise the feature level to 7, before the API switches clusters.",
+        TenantsIgnored = "TENANTS_IGNORED": "A Kafka API was deployed by a release before 0.3.0, so edges of all tenants use its endpoint despite its `tenants`."
+            => "Check or remove `tenants`, and deploy the API again.",
+        ProducerTagsOff = "PRODUCER_TAGS_OFF": "The transactional producers of a Kafka API get no tags, because an older edge may serve it. Only nodes of 0.3.0 report it."
+            => "Upgrade all edges and nodes before the API switches clusters.",
         TopicsCanMove = "TOPICS_CAN_MOVE": "The topics of a Kafka API depend on a value that can change without a deployment, such as a token claim."
             => "Before that value changes, stop consumers without a group, and reset their offsets.",
         SolaceVpnPort = "SOLACE_VPN_PORT": "An API names a Solace VPN, but may connect to the port of the default VPN."

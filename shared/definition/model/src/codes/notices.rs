@@ -209,8 +209,8 @@ codes! {
             => "Remove `id` from the plan, or use the new ID.",
         ReferencesRenamed = "references-renamed": "Notifiers or dashboards named a renamed API or application, and now have its new name."
             => "Change the name in their files too, if they have files.",
-        ReferencesStale = "references-stale": "Notifiers or dashboards keep the old name of an API or application, because the feature level is below 7. The manifests of routes keep it at every level."
-            => "Change the name in those notifiers and dashboards.",
+        ReferencesStale = "references-stale": "The manifests of routes keep the old name of an API."
+            => "Change the name in those manifests.",
         ReviewRequired = "review-required": "A draft is stored, but needs a review before its deployment."
             => "Run `tidegate review ask`, and apply again once the review is accepted.",
         RolloutByTenant = "rollout-by-tenant": "A rollout may change a Kafka cluster, so its waves take whole tenants."

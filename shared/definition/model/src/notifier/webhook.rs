@@ -47,12 +47,6 @@ impl Webhook {
         all.to_string()
     }
 
-    /// Whether it uses only the fields of feature level 5.
-    #[must_use]
-    pub fn is_plain(&self) -> bool {
-        self.secrets.is_empty() && self.headers.is_empty() && self.body.is_none()
-    }
-
     pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
         at.reject_undeclared(notifier_webhook::SHAPE);

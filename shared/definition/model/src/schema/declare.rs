@@ -60,7 +60,9 @@ pub(crate) const fn one_of<L: Label>() -> Shape {
 }
 
 impl Shape {
-    pub(crate) const fn field(self) -> Field {
+    /// Returns a field of this shape, without a name or a default.
+    #[must_use]
+    pub const fn field(self) -> Field {
         Field {
             name: "",
             description: "",
@@ -72,6 +74,8 @@ impl Shape {
             applies: &[],
             secrecy: Secrecy::Public,
             accepts_references: false,
+            since: None,
+            value_since: &[],
         }
     }
 
@@ -122,8 +126,27 @@ impl Field {
         Self { v2_when, ..self }
     }
 
-    /// `name` can be a raw identifier.
-    pub(crate) const fn named(self, name: &'static str, description: &'static str) -> Self {
+    /// States the feature level that introduces the field, and everything inside it.
+    #[must_use]
+    pub const fn since(self, level: u32) -> Self {
+        Self {
+            since: Some(level),
+            ..self
+        }
+    }
+
+    /// States the feature levels that introduce some values of the field.
+    #[must_use]
+    pub const fn value_since(self, value_since: &'static [(&'static str, u32)]) -> Self {
+        Self {
+            value_since,
+            ..self
+        }
+    }
+
+    /// Names the field. `name` can be a raw identifier.
+    #[must_use]
+    pub const fn named(self, name: &'static str, description: &'static str) -> Self {
         let name = match name.as_bytes() {
             [b'r', b'#', ..] => name.split_at(2).1,
             _ => name,

@@ -29,6 +29,10 @@ pub struct Field {
     pub secrecy: Secrecy,
     /// Whether it accepts `#secrets`. The fields above it in its configuration must do so too.
     pub accepts_references: bool,
+    /// The feature level that introduced it; `None` if every supported release has it.
+    pub since: Option<u32>,
+    /// The values that are newer than the field, each with the level that introduced it.
+    pub value_since: &'static [(&'static str, u32)],
 }
 
 /// Whether a value is masked in audit records, traces, logs, scores and errors.

@@ -3,15 +3,15 @@
 use http::Uri;
 use schemars::JsonSchema;
 use serde_json::Value;
-use tidegate_model::{Violation, api::SslOptions, lenient::Lenient as _};
-use tidegate_policy::{ConfigError, Keywords};
+use tidegate_model::Violation;
+use tidegate_policy::ConfigError;
 
 use super::{
     AccessManagementConfig, CacheConfig, HttpContentConfig, HttpUsersConfig, InlineContentConfig,
     InlineUsersConfig, KeycloakConfig, LdapUsersConfig, OAuth2ServerConfig, RedisCacheConfig,
     SchemaRegistryConfig,
 };
-use crate::configuration::{normalized, read};
+use crate::configuration::read;
 
 /// A parsed resource configuration.
 #[derive(Clone, Debug)]
@@ -75,13 +75,6 @@ impl ResourceKind {
                 "an https URL, because ssl has a store",
             )
         })
-    }
-
-    /// Returns whether a configuration has TLS settings that edges of 0.2.0 would ignore.
-    pub(crate) fn has_new_setting(&self, configuration: &Value) -> bool {
-        let has_ssl = normalized(configuration)
-            .is_ok_and(|it| !matches!(SslOptions::of_plugin(&it["ssl"]), Ok(None)));
-        has_ssl && Keywords::of(&(self.schema)()).property("ssl").is_some()
     }
 }
 

@@ -6,10 +6,7 @@ use futures::executor::block_on;
 use serde_json::{Value, json};
 use tidegate_policy::{Outcome, Phase, Services, SessionKey};
 
-use crate::{
-    policy_with_new_setting,
-    testing::{chain, compile_error, fakes::FakeHttp, in_environment, run, services},
-};
+use crate::testing::{chain, compile_error, fakes::FakeHttp, in_environment, run, services};
 
 const URL: &str = "https://{#dictionaries['env']['name']}.test";
 const KEY: &str = "a secret of more than thirty-two bytes";
@@ -101,30 +98,5 @@ fn a_request_cannot_choose_the_provider_and_other_fields_are_still_checked() {
         (json!({"target": URL, "timeout": 0}), "timeout"),
     ] {
         assert_eq!(compile_error("external-auth", &configuration).path, path);
-    }
-}
-
-#[test]
-fn only_an_enabled_step_with_a_new_setting_needs_a_new_edge() {
-    let found = |step: Value| {
-        policy_with_new_setting(&json!({"plans": [{"flows": [{"request": [step]}]}]}))
-    };
-    for (policy, configuration) in steps().into_iter().chain([
-        (
-            "oidc-login",
-            json!({"authorizationParameters": {"max_age": 0}}),
-        ),
-        ("oidc-login", json!({"clientAuthentication": "none"})),
-        ("external-auth", json!({"http": {"allowedStatuses": [202]}})),
-    ]) {
-        assert_eq!(
-            found(json!({"policy": policy, "configuration": configuration})),
-            Some(policy)
-        );
-        assert_eq!(
-            found(json!({"policy": policy, "configuration": configuration, "enabled": false})),
-            None
-        );
-        assert_eq!(found(json!({"policy": policy, "configuration": {}})), None);
     }
 }

@@ -13,7 +13,6 @@ use tidegate_policy::{
 use crate::{
     compile_steps,
     kafka::support::{Conditional, RecordCondition},
-    policy_with_new_setting,
     routing::shared_policy_group::{Group, NoGroups},
     testing::{connection, record},
 };
@@ -174,16 +173,6 @@ fn a_step_that_is_set_to_fail_rejects_only_what_it_cannot_read_itself() {
             KafkaVerdict::Reject(reason.to_owned())
         ]
     );
-}
-
-#[test]
-fn a_step_that_is_set_to_fail_needs_a_new_edge() {
-    for (setting, is_new) in [("fail", true), ("FAIL", true), ("default", false)] {
-        for policy in ["kafka-transform-key", "shared-policy-group-policy"] {
-            let flow = json!({"publish": [{"policy": policy, "onExpressionError": setting}]});
-            assert_eq!(policy_with_new_setting(&flow), is_new.then_some(policy));
-        }
-    }
 }
 
 #[test]

@@ -20,4 +20,4 @@ pub use expanded::{
 };
 pub use flows::phases;
 pub use resources::resource_types;
-pub use variables::{expression_notices, expression_variables};
+pub use variables::{LATER_VARIABLES, LaterVariable, expression_notices, expression_variables};

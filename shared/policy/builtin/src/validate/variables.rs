@@ -64,6 +64,20 @@ const SPECIAL: &[Variable] = &[
     ("groupName", ""),
 ];
 
+/// A variable, or one of its properties, that is newer than the oldest supported release.
+#[derive(Clone, Copy, Debug)]
+pub struct LaterVariable {
+    /// The name of the variable.
+    pub name: &'static str,
+    /// `None` if the whole variable is new.
+    pub property: Option<&'static str>,
+    /// The feature level that introduced it.
+    pub since: u32,
+}
+
+/// An older edge would compile an expression with one of these, and fail at each request.
+pub const LATER_VARIABLES: &[LaterVariable] = &[];
+
 /// The parts of a document that edges evaluate.
 const PARTS: &[&str] = &[
     "flows",

@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use tidegate_control_admin_core::{
     AdminError,
     definition::{set_fields, text},
-    resource,
 };
 use tidegate_control_admin_portal::{media, pages};
 use tidegate_control_score::PAGES;
@@ -81,6 +80,11 @@ impl Batch<'_> {
         let Some(first) = [PAGES_FIELD, MEDIA_FIELD].into_iter().find(has) else {
             return Ok(Vec::new());
         };
+        let count = document[PAGES_FIELD].as_array().map_or(0, Vec::len);
+        if count > PAGES_MAX {
+            let cause = format!("there are more than {PAGES_MAX} pages");
+            return Ok(vec![left_out(first, &cause)]);
+        }
         let mut import = Import {
             state: self.state,
             environment: &self.parsed.environment,
@@ -95,9 +99,6 @@ impl Batch<'_> {
             missing: BTreeMap::new(),
             notices: Vec::new(),
         };
-        if let Some(cause) = import.obstacle(document) {
-            return Ok(vec![left_out(first, &cause)]);
-        }
         let target = pages::target(import.environment, &ApiId::unchecked(&import.contents.api));
         let rights = self.principal.rights(&target)?;
         let may = |action| before.is_none() || rights.allows(pages::PERMISSION, action);
@@ -132,15 +133,6 @@ impl Batch<'_> {
 }
 
 impl Import<'_> {
-    /// Returns why no entry can be stored.
-    fn obstacle(&self, document: &Value) -> Option<String> {
-        if let Err(error) = resource::check_level(self.state, "a page", PAGES.level) {
-            return Some(error.to_string());
-        }
-        let count = document[PAGES_FIELD].as_array().map_or(0, Vec::len);
-        (count > PAGES_MAX).then(|| format!("there are more than {PAGES_MAX} pages"))
-    }
-
     fn rejection(&self, field: &'static str, position: usize) -> Option<&String> {
         self.rejected.get(&(self.contents.index, field, position))
     }

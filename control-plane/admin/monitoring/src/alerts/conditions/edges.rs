@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use tidegate_control_admin_core::entitlement::Entitlement;
-use tidegate_control_quota::CountedEdges;
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::IdentityRecord;
 
@@ -32,8 +31,6 @@ pub(super) struct Edge {
     tags: Option<Vec<String>>,
     /// As a node has listed it, or as its join token sets it; `None` if neither is known.
     region: Option<String>,
-    /// Whether its release is too old to name its region in analytics.
-    pub lacks_region: bool,
     /// Whether it counts limits in the control plane, if it has said so.
     shares_counters: Option<bool>,
     /// When the leader last saw it connected.
@@ -56,23 +53,19 @@ pub(in crate::alerts) struct KnownEdges {
 #[derive(Debug)]
 pub(super) struct Serving<'a> {
     known: &'a KnownEdges,
+    pub edges: BTreeMap<&'a str, &'a Edge>,
     /// The region that they are in, if they were selected by one.
     pub region: Option<&'a str>,
-    pub edges: BTreeMap<&'a str, &'a Edge>,
 }
 
 impl Serving<'_> {
     /// Makes a clear verdict on the shared counters unknown, if they lack the requests of one of these edges.
     /// An alert with `subjects` was raised by those counters alone, so they also resolve it.
-    pub(super) fn qualify(
-        &self,
-        verdict: Verdict,
-        counted: &CountedEdges,
-        subjects: &[String],
-    ) -> Verdict {
-        let omitted = self.edges.iter().filter(|(name, edge)| {
-            counted.omits_running(name, edge.shares_counters, edge.node.is_some())
-        });
+    pub(super) fn qualify(&self, verdict: Verdict, subjects: &[String]) -> Verdict {
+        let omitted = self
+            .edges
+            .iter()
+            .filter(|(_, edge)| edge.shares_counters == Some(false));
         let reason = listing(
             "edges that count in Redis or locally",
             omitted.map(|(name, _)| name),
@@ -133,8 +126,6 @@ impl KnownEdges {
             edge.tags = Some(listed.tags.clone());
             edge.region = Some(listed.region.clone());
             edge.shares_counters = listed.shares_counters;
-            // Both came with the same release.
-            edge.lacks_region = !listed.follows_asset_waves;
             edge.last_seen_ms = edge.last_seen_ms.max(listed.last_seen_ms);
             let recently_ms = now_ms.saturating_sub(CLOSED_RECENTLY_MS);
             if listed.connected {
@@ -186,8 +177,8 @@ impl KnownEdges {
         }
         Serving {
             known: self,
-            region,
             edges,
+            region,
         }
     }
 
@@ -295,11 +286,9 @@ pub(super) mod tests {
             let (mut known, mut edges) = (KnownEdges::default(), [listed("a", None)]);
             edges[0].1.shares_counters = Some(shares);
             known.observe(&[], edges.iter(), START_MS);
-            let (verdict, counted) = (Verdict::of(holds, String::new()), CountedEdges::default());
+            let verdict = Verdict::of(holds, String::new());
             let subjects = Vec::from_iter(is_firing.then(|| "counter".to_owned()));
-            let verdict = known
-                .serving(None, None)
-                .qualify(verdict, &counted, &subjects);
+            let verdict = known.serving(None, None).qualify(verdict, &subjects);
             assert_eq!(verdict.letter(), expected);
         }
     }

@@ -149,8 +149,7 @@ impl<'a> Observer<'a> {
             }
             Condition::QuotaUsage { above } => {
                 let usage = self.quota_usage(*above, api, subjects).await;
-                let counted = self.sources.quotas.counted_edges();
-                usage.map(|verdict| edges().qualify(verdict, &counted, subjects))
+                usage.map(|verdict| edges().qualify(verdict, subjects))
             }
             Condition::WebhookBacklog { .. } | Condition::WebhookFailed => {
                 self.webhooks(condition, api)

@@ -72,17 +72,7 @@ impl Coverage {
         let silent = reporting().filter(|(_, until_ms)| **until_ms < reports.to_ms);
         let lost = reports.lost_requests > 0;
         let is_empty = reporting().all(|(name, _)| intervals(name) == 0);
-        let older = edges
-            .edges
-            .iter()
-            .filter(|(_, edge)| edges.region.is_some() && edge.node.is_some() && edge.lacks_region);
         let missing = listing("nodes that do not respond", missing_nodes)
-            .or_else(|| {
-                listing(
-                    "edges too old to report their region",
-                    older.map(|(name, _)| name),
-                )
-            })
             .or_else(|| listing("silent edges", silent.map(|(name, _)| name)))
             .or_else(|| lost.then(|| "edges have dropped counts".to_owned()))
             .or_else(|| is_empty.then(|| "no edge has reported".to_owned()));

@@ -145,7 +145,7 @@ impl Import<'_> {
         let plan = api
             .plan(&record.plan_id)
             .ok_or_else(|| AdminError::not_found("plan", &record.plan_id))?;
-        webhook::check_plan(self.state, plan, record)?;
+        webhook::check_plan(plan, record)?;
         // A transfer in Gravitee can subscribe an application to a plan twice. Only keys and webhooks tell the two apart.
         if plan.has_keys()
             || plan.is_push

@@ -35,11 +35,6 @@ fn status_follows_the_edges_that_name_the_tag() {
         (vec![changed(|it| it.tags.clear())], ":NoEdges", false),
         (vec![changed(|it| it.stopping = true)], ":NoEdges", false),
         (
-            vec![changed(|it| it.version = "0.2.0".into())],
-            ":EdgeOutdated",
-            true,
-        ),
-        (
             vec![changed(|it| it.active_revision = 1)],
             "eu.main:Pending",
             false,

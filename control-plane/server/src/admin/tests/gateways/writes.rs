@@ -10,11 +10,9 @@ use tidegate_control_admin_core::{
 use tidegate_control_admin_gateways::RoutingKind;
 use tidegate_model::Kind;
 use tidegate_proto::admin::v1::apply_result::Outcome;
-use tidegate_state::{Collection as _, Op, level, op::DeleteEnvironment};
+use tidegate_state::{Collection as _, Op, op::DeleteEnvironment};
 
-use super::fixture::{
-    consenting, edge, gateway, object, problems, role, route, status, with_gateway,
-};
+use super::fixture::{consenting, edge, gateway, object, problems, route, status, with_gateway};
 use crate::admin::{
     kinds::KINDS,
     tests::{
@@ -156,25 +154,6 @@ fn an_object_goes_with_its_document_or_its_environment() {
         cluster.commit(ADMIN, write).unwrap();
         assert!(object(&cluster, kind, "eu.main").is_null());
     }
-}
-
-#[test]
-fn nothing_of_it_is_stored_before_its_feature_level() {
-    let mut cluster = Cluster::at_level(level::GATEWAYS - 1);
-    let documents = [
-        gateway("eu", "main", 80),
-        route("a", "/", None),
-        role("eu"),
-        consenting("shop", &["a"]),
-    ];
-    for document in documents.chunks(1) {
-        assert_rejected(cluster.draft(ADMIN, document), "needs feature level 7");
-    }
-    cluster.raise_level();
-    cluster.deploy(ADMIN, &documents).unwrap();
-    // The mark by which older edges reject it.
-    let deployed = object(&cluster, "api", "shop");
-    assert!(deployed["deployment_number"].is_string());
 }
 
 #[test]

@@ -16,7 +16,8 @@ use tidegate_policies::{Keywords, has_effect};
 use super::edit::{Path, SPEC, remove, resolve, select};
 use crate::{
     asset::undeployable_asset,
-    edition::{names::unknown_fields, node::Node, strictness::findings},
+    edition::{names::unknown_fields, strictness::findings},
+    schema_node::Node,
     supported::undeployable,
 };
 

@@ -4,7 +4,6 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::header_names::prefix;
 use crate::configuration::null_as_default;
 use crate::support::environment::{EnvironmentFields, Field};
 
@@ -138,17 +137,6 @@ impl ExternalAuthConfig {
         ]
         .into_iter()
         .flat_map(|(path, list)| list.iter().flatten().map(move |entry| (path, entry.trim())))
-    }
-
-    pub(super) fn has_new_setting(&self) -> bool {
-        self.protocol == Some(AuthProtocol::ForwardAuth)
-            || self.http.allowed_statuses.is_some()
-            || self.http.allowed_client_headers.is_some()
-            || self.http.sign_in_url.is_some()
-            || self
-                .listed_headers()
-                .any(|(_, entry)| prefix(entry).is_some())
-            || self.has_expressions()
     }
 }
 

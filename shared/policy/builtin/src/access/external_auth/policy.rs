@@ -47,10 +47,7 @@ impl PolicyKind for ExternalAuth {
         protection: Protection::Access,
         caller: CallerUse::EstablishesUnnamed,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::NewSetting(ExternalAuthConfig::has_new_setting),
-        Check::Placement(warnings::check),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(warnings::check)];
     type Config = ExternalAuthConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -498,23 +498,19 @@ fn a_prefix_stands_for_its_headers_in_every_grpc_list() {
 }
 
 #[test]
-fn a_prefix_needs_a_new_edge_and_another_pattern_gets_a_warning() {
+fn a_pattern_other_than_a_prefix_gets_a_warning() {
     let policy = find("external-auth").unwrap();
-    for (entry, is_new, warnings) in [
-        ("X-User", false, 0),
-        ("X-Auth-*", true, 0),
-        ("*", false, 1),
-        ("X-*-User", false, 1),
-        ("X-Auth-.*", false, 1),
-        ("^X-Auth-", false, 1),
+    for (entry, warnings) in [
+        ("X-User", 0),
+        ("X-Auth-*", 0),
+        ("*", 1),
+        ("X-*-User", 1),
+        ("X-Auth-.*", 1),
+        ("^X-Auth-", 1),
     ] {
         let configuration = json!({"http": {"allowedResponseHeaders": [entry]}});
         let notices = policy.check(&configuration, &Placement::default()).notices;
-        assert_eq!(
-            (policy.has_new_setting(&configuration), notices.len()),
-            (is_new, warnings),
-            "{entry}"
-        );
+        assert_eq!(notices.len(), warnings, "{entry}");
     }
 }
 

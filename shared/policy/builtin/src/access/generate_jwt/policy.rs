@@ -18,7 +18,7 @@ use super::{
     key::SigningKey,
     signer::Signer,
 };
-use crate::support::environment::{EnvironmentFields, PerEnvironment};
+use crate::support::environment::PerEnvironment;
 
 /// Attribute that gets the token.
 pub const GENERATED: Text = Text::constant("jwt.generated");
@@ -39,8 +39,7 @@ impl PolicyKind for GenerateJwt {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] =
-        &[Check::NewSetting(EnvironmentFields::has_expressions)];
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = GenerateJwtConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

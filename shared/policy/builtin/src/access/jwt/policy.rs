@@ -10,7 +10,6 @@ use super::{
     verifier::{JwtVerifier, Verification, unauthorized},
 };
 use crate::access::bearer::bearer_token;
-use crate::support::environment::EnvironmentFields;
 
 /// Name of the policy and of the kind of plan security.
 pub const NAME: &str = "jwt";
@@ -40,12 +39,7 @@ impl PolicyKind for Jwt {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::NewSetting(|config| {
-        config
-            .revocation_check
-            .as_ref()
-            .is_some_and(EnvironmentFields::has_expressions)
-    })];
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = JwtConfig;
 
     fn compile(config: JwtConfig, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

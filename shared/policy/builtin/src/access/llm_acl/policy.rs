@@ -24,10 +24,9 @@ impl PolicyKind for LlmAcl {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::Placement(|_, placement, report| check_routes(placement, report)),
-        Check::NewSetting(|_| true),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(|_, placement, report| {
+        check_routes(placement, report)
+    })];
     type Config = LlmAclConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -71,16 +71,6 @@ pub enum ClientAuthentication {
     None,
 }
 
-impl OidcLoginConfig {
-    pub(super) fn has_new_setting(&self) -> bool {
-        self.authorization_parameters
-            .as_ref()
-            .is_some_and(|all| !all.is_empty())
-            || self.client_authentication.is_some()
-            || self.has_expressions()
-    }
-}
-
 impl EnvironmentFields for OidcLoginConfig {
     fn fields(&mut self) -> Vec<Field<'_>> {
         let mut fields = vec![

@@ -47,10 +47,7 @@ impl PolicyKind for OidcLogin {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::Placement(check_placement),
-        Check::NewSetting(OidcLoginConfig::has_new_setting),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = OidcLoginConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

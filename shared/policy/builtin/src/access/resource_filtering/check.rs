@@ -24,15 +24,6 @@ pub(super) fn check_patterns(
     }
 }
 
-/// Edges of 0.2.0 take a variable as text, so they would admit what the rule denies.
-pub(super) fn denies_by_variable(config: &ResourceFilteringConfig) -> bool {
-    let mut patterns = config
-        .blacklist
-        .iter()
-        .filter_map(|rule| AntPattern::path(&rule.pattern).ok());
-    patterns.any(|pattern| pattern.literals_before_variable().is_some())
-}
-
 fn check(pattern: &str, admits: bool) -> Option<(NoticeCode, String)> {
     let compiled = AntPattern::path(pattern).ok()?;
     let named = || variables(pattern).filter(|variable| !variable.starts_with(':'));

@@ -8,7 +8,7 @@ use tidegate_policy::{
 };
 
 use super::{
-    check::{check_patterns, denies_by_variable},
+    check::check_patterns,
     config::{ResourceConfig, ResourceFilteringConfig},
     path::{PathVariant, path_variants},
 };
@@ -27,10 +27,7 @@ impl PolicyKind for ResourceFiltering {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::Placement(check_patterns),
-        Check::NewSetting(denies_by_variable),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_patterns)];
     type Config = ResourceFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -206,14 +206,3 @@ fn an_overridden_method_must_pass_too_unless_it_carries_soap() {
         assert_eq!(outcome.is_continue(), passes, "{policy} {configuration}");
     }
 }
-
-#[test]
-fn a_variable_in_the_blacklist_is_a_new_setting() {
-    for (pattern, is_new) in [("/{id}", true), ("/*", false)] {
-        let configuration = json!({"blacklist": [{"pattern": pattern}]});
-        assert_eq!(
-            crate::find(NAME).unwrap().has_new_setting(&configuration),
-            is_new
-        );
-    }
-}

@@ -13,8 +13,8 @@ use super::{
     invoke::{Lambda, invalid_response},
 };
 use crate::support::{
-    environment::EnvironmentFields, environment_step::per_environment, half::on_either_half,
-    outbound::absolute, variables::Variables,
+    environment_step::per_environment, half::on_either_half, outbound::absolute,
+    variables::Variables,
 };
 
 /// Error key used when the function or the service failed, or did not respond.
@@ -45,10 +45,7 @@ impl PolicyKind for AwsLambda {
         protection: Protection::Custom,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::Support(unsupported),
-        Check::NewSetting(EnvironmentFields::has_expressions),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
     type Config = AwsLambdaConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

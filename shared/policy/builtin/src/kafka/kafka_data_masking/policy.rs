@@ -35,14 +35,11 @@ impl PolicyKind for KafkaDataMasking {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::NewSetting(|_| true),
-        Check::Placement(|config, _, report| {
-            report.hides_records = true;
-            report.lists_topics = !config.topics.is_empty();
-            report.needs_only_registry = config.resource_name.is_none() && config.schema.is_none();
-        }),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(|config, _, report| {
+        report.hides_records = true;
+        report.lists_topics = !config.topics.is_empty();
+        report.needs_only_registry = config.resource_name.is_none() && config.schema.is_none();
+    })];
     type Config = KafkaDataMaskingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

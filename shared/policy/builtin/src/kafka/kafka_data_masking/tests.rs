@@ -14,7 +14,6 @@ use crate::{
         schemas::tests::fixture::{Api, cause, plain, prefixed, with_headers},
         support::{Conditional, RecordCondition},
     },
-    policy_with_new_setting,
     testing::{apply, compile, compile_error, connection, example, record},
 };
 
@@ -476,10 +475,4 @@ fn a_configuration_that_would_mask_nothing_is_rejected() {
     }
     assert_eq!(path(json!({"policies": []})), "policies");
     assert_eq!(path(masking(&["a"; 65].join(" "))), "policies");
-}
-
-#[test]
-fn older_edges_reject_the_step() {
-    let step = json!({"policy": NAME, "configuration": masking("a")});
-    assert_eq!(policy_with_new_setting(&step), Some(NAME));
 }

@@ -27,13 +27,7 @@ impl PolicyKind for KafkaProduceRules {
         protection: Protection::Validation,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::Placement(check_placement),
-        Check::NewSetting(|config| {
-            Rules::compile(config.clone(), &mut RuleCompiler::default())
-                .is_ok_and(|rules| rules.has_gravitee_form())
-        }),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
     type Config = KafkaProduceRulesConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

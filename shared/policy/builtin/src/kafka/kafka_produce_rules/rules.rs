@@ -64,16 +64,6 @@ impl Rules {
         })
     }
 
-    /// Returns whether an option in Gravitee's form has an effect.
-    pub(super) fn has_gravitee_form(&self) -> bool {
-        self.acks.is_some()
-            || self.batch_size.is_some()
-            || self.compression.is_some()
-            || self.timestamp_type.is_some()
-            || !self.headers.is_empty()
-            || !self.patterns.is_empty()
-    }
-
     pub(super) fn apply_to(&self, topic: &str) -> bool {
         (self.topics.is_empty() && self.patterns.is_empty())
             || self.topics.iter().any(|own| own.rest(topic).is_some())

@@ -34,11 +34,8 @@ impl PolicyKind for KafkaQuota {
         protection: Protection::Limit,
         caller: CallerUse::UsesSubscription,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::Limits(limits),
-        Check::Placement(check_placement),
-        Check::NewSetting(|config| config.on_unreachable.is_some_and(|choice| choice.is_new())),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] =
+        &[Check::Limits(limits), Check::Placement(check_placement)];
     type Config = KafkaQuotaConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -27,8 +27,7 @@ impl PolicyKind for KafkaRecordEncryption {
         protection: Protection::Access,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] =
-        &[Check::NewSetting(|_| true), Check::Placement(check)];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check)];
     type Config = KafkaRecordEncryptionConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

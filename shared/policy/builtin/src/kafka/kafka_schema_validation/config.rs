@@ -50,16 +50,6 @@ pub struct KafkaSchemaValidationConfig {
     pub skip_invalid: Option<bool>,
 }
 
-impl KafkaSchemaValidationConfig {
-    pub(super) fn has_new_setting(&self) -> bool {
-        self.part == Some(RecordPart::Key)
-            || self.subject_topic == Some(SubjectTopic::Broker)
-            || self
-                .subject_name_strategy
-                .is_some_and(|strategy| strategy != SubjectNameStrategy::Topic)
-    }
-}
-
 /// A part of a record.
 #[derive(Clone, Copy, Debug, Deserialize, JsonSchema, PartialEq, Eq)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]

@@ -28,10 +28,9 @@ impl PolicyKind for KafkaSchemaValidation {
         protection: Protection::Validation,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::NewSetting(KafkaSchemaValidationConfig::has_new_setting),
-        Check::Placement(|config, _, report| report.decodes = Some(part(config))),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(|config, _, report| {
+        report.decodes = Some(part(config))
+    })];
     type Config = KafkaSchemaValidationConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -59,7 +59,6 @@ impl PolicyKind for CostRatelimit {
             )]
         }),
         Check::Placement(check_placement),
-        Check::NewSetting(|_| true),
     ];
     type Config = CostRatelimitConfig;
 

@@ -90,11 +90,6 @@ pub enum OnUnreachable {
 }
 
 impl OnUnreachable {
-    /// Returns whether edges of 0.2.0 lack it.
-    pub(crate) fn is_new(self) -> bool {
-        self == Self::Local
-    }
-
     /// Returns the step's own setting, or else the equivalent of Gravitee's `errorStrategy`.
     pub(super) fn resolve(configured: Option<Self>, strategy: ErrorStrategy) -> Self {
         configured.unwrap_or(match strategy {

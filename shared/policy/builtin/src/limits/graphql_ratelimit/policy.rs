@@ -47,11 +47,8 @@ impl PolicyKind for GraphqlRatelimit {
         protection: Protection::Limit,
         caller: CallerUse::NeedsSubscription,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[
-        Check::Limits(limits),
-        Check::Placement(check_placement),
-        Check::NewSetting(|config| config.on_unreachable.is_some_and(|choice| choice.is_new())),
-    ];
+    const CHECKS: &'static [Check<Self::Config>] =
+        &[Check::Limits(limits), Check::Placement(check_placement)];
     type Config = GraphqlRatelimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -46,7 +46,6 @@ impl PolicyKind for Quota {
     const CHECKS: &'static [Check<Self::Config>] = &[
         Check::Limits(|config, _| vec![stated_limit(&config.quota, &config.sharing(), "requests")]),
         Check::Placement(check_placement),
-        Check::NewSetting(|config| config.on_unreachable.is_some_and(|choice| choice.is_new())),
     ];
     type Config = QuotaConfig;
 

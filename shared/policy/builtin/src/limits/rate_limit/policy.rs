@@ -45,7 +45,6 @@ impl PolicyKind for RateLimit {
     const CHECKS: &'static [Check<Self::Config>] = &[
         Check::Limits(|config, _| vec![stated_limit(&config.rate, &config.sharing(), "requests")]),
         Check::Placement(check_placement),
-        Check::NewSetting(|config| config.on_unreachable.is_some_and(|choice| choice.is_new())),
     ];
     type Config = RateLimitConfig;
 

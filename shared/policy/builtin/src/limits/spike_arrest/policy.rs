@@ -49,7 +49,6 @@ impl PolicyKind for SpikeArrest {
     const CHECKS: &'static [Check<Self::Config>] = &[
         Check::Limits(|config, _| vec![stated_limit(&config.spike, &config.sharing(), "requests")]),
         Check::Placement(check_placement),
-        Check::NewSetting(|config| config.on_unreachable.is_some_and(|choice| choice.is_new())),
     ];
     type Config = SpikeArrestConfig;
 

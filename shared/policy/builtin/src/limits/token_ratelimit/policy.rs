@@ -45,10 +45,6 @@ impl PolicyKind for TokenRatelimit {
     const CHECKS: &'static [Check<Self::Config>] = &[
         Check::Limits(|config, _| vec![stated_limit(&config.rate, &config.sharing(), "tokens")]),
         Check::Placement(|config, placement, report| TOKENS.check(config, placement, report)),
-        Check::NewSetting(|config| {
-            config.max_server_tool_calls.is_some()
-                || config.on_unreachable.is_some_and(|choice| choice.is_new())
-        }),
     ];
     type Config = TokenRatelimitConfig;
 

@@ -23,21 +23,6 @@ fn the_estimates_fit_a_budget_of_tokens() {
 }
 
 #[test]
-fn older_edges_reject_what_they_would_ignore() {
-    for (policy, calls, is_new) in [
-        ("token-ratelimit", None, false),
-        ("token-ratelimit", Some(0), true),
-        ("cost-ratelimit", None, true),
-    ] {
-        let config = json!({"rate": {"limit": 1}, "maxServerToolCalls": calls});
-        assert_eq!(
-            crate::find(policy).unwrap().has_new_setting(&config),
-            is_new
-        );
-    }
-}
-
-#[test]
 fn strategies_map_to_the_settings_of_shared_limits() {
     for (strategy, on_error, is_async) in [
         (None, "Block", false),

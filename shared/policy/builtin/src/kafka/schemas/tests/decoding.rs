@@ -7,7 +7,6 @@ use tidegate_policy::{
 };
 
 use super::fixture::{Api, cause, plain, prefixed, with_headers};
-use crate::policy_with_new_setting;
 
 const JSON: &str = r#"{"title": "shop.Order", "required": ["unit_price"]}"#;
 const AVRO: &str = r#"{"type": "record", "name": "Order", "namespace": "shop", "fields": [{"name": "unit_price", "type": ["null", "long"]}]}"#;
@@ -220,39 +219,6 @@ fn a_record_beyond_a_limit_is_invalid_and_charged() {
         assert_eq!(api.verdict(&step, &mut record), Drop);
         assert!(cause(&record).contains(reason), "{}", cause(&record));
         assert!(record.decoded.cost() >= cost);
-    }
-}
-
-#[test]
-fn older_edges_reject_only_the_new_settings() {
-    let (validation, registry) = ("kafka-schema-validation", "schema-registry-confluent");
-    for (kind, configuration, is_new) in [
-        (
-            validation,
-            json!({"subjectNameStrategy": "TopicNameStrategy"}),
-            false,
-        ),
-        (validation, json!({"part": "KEY"}), true),
-        (validation, json!({"subjectTopic": "BROKER"}), true),
-        (
-            "kafka-message-filtering",
-            json!({"filter": "{#message.jsonKey.id == 1}"}),
-            true,
-        ),
-        (registry, json!({}), false),
-        (
-            registry,
-            json!({"ssl": {"trustAll": false, "keyStore": {"type": ""}}}),
-            false,
-        ),
-        (
-            registry,
-            json!({"ssl": {"trustStore": {"type": "PEM", "path": "ca.pem"}}}),
-            true,
-        ),
-    ] {
-        let part = json!({"type": kind, "configuration": configuration});
-        assert_eq!(policy_with_new_setting(&part).is_some(), is_new, "{part}");
     }
 }
 

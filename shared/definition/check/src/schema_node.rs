@@ -15,7 +15,7 @@ type Plugins = Vec<(&'static str, Value)>;
 
 /// The schema of one value of a document.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Node {
+pub(crate) enum Node {
     Declared(Shape),
     Plugin {
         root: &'static Value,
@@ -27,7 +27,7 @@ impl Node {
     const ANY: Self = Self::Declared(Shape::Any);
 
     /// Returns the schema of a field of `object`; `None` if no such field is declared.
-    pub(super) fn field(self, name: &str, object: &Value) -> Option<Self> {
+    pub(crate) fn field(self, name: &str, object: &Value) -> Option<Self> {
         match self {
             Self::Declared(Shape::Object(own) | Shape::Open(own)) => {
                 let field = own.fields.iter().find(|field| field.name == name)?;
@@ -46,7 +46,7 @@ impl Node {
     }
 
     /// Returns the schema of a list's items; `None` if it is not that of a list.
-    pub(super) fn item(self) -> Option<Self> {
+    pub(crate) fn item(self) -> Option<Self> {
         match self {
             Self::Declared(Shape::List(item)) => Some(Self::Declared(*item)),
             Self::Declared(_) => None,
@@ -55,7 +55,7 @@ impl Node {
     }
 
     /// Returns the names of an enum.
-    pub(super) fn choices(self) -> Vec<&'static str> {
+    pub(crate) fn choices(self) -> Vec<&'static str> {
         match self {
             Self::Declared(shape) => shape.choices(),
             Self::Plugin { schema, .. } => {
@@ -70,7 +70,7 @@ impl Node {
     }
 
     /// Resolves a shape that depends on another field of `object`.
-    pub(super) fn selected(shape: Shape, object: &Value) -> Self {
+    pub(crate) fn selected(shape: Shape, object: &Value) -> Self {
         match shape {
             Shape::ByType(shapes) => {
                 let kind = Part::of(object).kind.unwrap_or_default();
@@ -85,14 +85,14 @@ impl Node {
         }
     }
 
-    pub(super) fn in_plugin(root: &'static Value, schema: &'static Value) -> Self {
+    pub(crate) fn in_plugin(root: &'static Value, schema: &'static Value) -> Self {
         let schema = resolved(root, schema);
         Self::Plugin { root, schema }
     }
 }
 
 /// Returns the schema of a plugin, under any name that edges accept.
-pub(super) fn plugin(registry: Registry, name: &str) -> Option<&'static Value> {
+pub(crate) fn plugin(registry: Registry, name: &str) -> Option<&'static Value> {
     let name = match registry {
         Registry::Policies => tidegate_policies::find(name)?.name(),
         Registry::Security | Registry::Resources => name,
@@ -103,7 +103,7 @@ pub(super) fn plugin(registry: Registry, name: &str) -> Option<&'static Value> {
     Some(schema)
 }
 
-pub(super) fn plugins(registry: Registry) -> &'static [(&'static str, Value)] {
+pub(crate) fn plugins(registry: Registry) -> &'static [(&'static str, Value)] {
     static POLICIES: LazyLock<Plugins> = LazyLock::new(|| plugin_schemas(Registry::Policies));
     static SECURITY: LazyLock<Plugins> = LazyLock::new(|| plugin_schemas(Registry::Security));
     static RESOURCES: LazyLock<Plugins> = LazyLock::new(|| plugin_schemas(Registry::Resources));
