@@ -125,44 +125,27 @@ fn assert_calls_import_in_v2(system: &System) -> anyhow::Result<()> {
 
 #[test]
 #[ignore = "builds the latest release; run by make chaos"]
-fn a_released_node_neither_ignores_the_edition_nor_finds_a_draft_that_it_would_weaken()
+fn a_released_node_runs_what_an_upgraded_one_stored_before_the_level_was_raised()
 -> anyhow::Result<()> {
     let released = latest_programs()?.join("tidegate").display().to_string();
     let folder = tempfile::tempdir()?;
     let start = |program: &str| System::start_in(program, folder.path(), &["--no-sample"]);
-    let old = start(&released)?;
-    let response =
-        Rest::admin(&old)?.post("/apis/_import/description", &json!({"payload": PETS}))?;
-    assert_eq!(response.status, 404);
-    let status = grpc::import_v2(&old, PETS)
-        .unwrap_err()
-        .downcast::<tonic::Status>()?;
-    assert_eq!(status.code(), tonic::Code::InvalidArgument);
-    let import = old.command(&["import", &old.write("pets.yaml", PETS)?, "--edition", "v2"]);
-    let output = std::process::Command::new(&*TIDEGATE)
-        .args(import.get_args())
-        .output()?;
-    assert!(String::from_utf8(output.stderr)?.contains("node is too old"));
-    let file = old.write("guarded.yaml", GUARDED)?;
-    old.fails(&["apply", "-f", &file])?;
-    old.stop()?;
+    start(&released)?.stop()?;
 
     let upgraded = start(&TIDEGATE)?;
-    for flags in [&[][..], &["--dry-run"]] {
-        let error = upgraded.fails(&[&["apply", "-f", &file][..], flags].concat())?;
-        assert!(error.contains("tidegate cluster raise-level"), "{error}");
-    }
+    upgraded.deploy("guarded.yaml", GUARDED)?;
     upgraded.stop()?;
 
-    let old = start(&released)?;
-    for name in ["guarded", "Pets"] {
-        old.fails(&["export", name])?;
-    }
-    old.stop()?;
-
-    let upgraded = start(&TIDEGATE)?;
-    upgraded.ok(&["cluster", "raise-level"])?;
-    upgraded.deploy("guarded.yaml", GUARDED)?;
-    assert_eq!(http::get(upgraded.edge(0)?, "/guarded")?.status, 500);
+    let downgraded = start(&released)?;
+    downgraded.deploy("guarded.yaml", GUARDED)?;
+    assert_eq!(
+        downgraded
+            .json(&["history", "guarded"])?
+            .as_array()
+            .map(Vec::len),
+        Some(1)
+    );
+    // The condition fails to evaluate, and `tidegate/v1` would skip its step.
+    assert_eq!(http::get(downgraded.edge(0)?, "/guarded")?.status, 500);
     Ok(())
 }

@@ -142,36 +142,3 @@ fn a_switch_to_an_unreachable_cluster_is_rolled_back() -> anyhow::Result<()> {
     })?;
     until_used(system, &["a-old"])
 }
-
-#[test]
-#[ignore = "builds the latest release; run by make peers"]
-fn a_released_edge_holds_up_only_a_switch_that_it_would_reject() -> anyhow::Result<()> {
-    let api = |names: &[&str]| {
-        with_endpoints(&Vec::from_iter(names.iter().map(|name| {
-            json!({"name": name, "configuration": {"bootstrapServers": format!("{name}.invalid:9092")}})
-        })))
-    };
-    let program = tidegate_testkit::released::latest_programs()?.join("tidegate-edge");
-    let fleet = Fleet::start("1")?;
-    let (system, bundle) = (&fleet.system, fleet.bundle("released", &[])?);
-    system.add_edge_of(
-        &program,
-        "released",
-        &bundle,
-        &["--kafka-plain", "127.0.0.1:0"],
-    )?;
-    system.deploy("orders.json", &api(&["a"]))?;
-    let file = system.write("orders.json", &api(&["b"]))?;
-    let error = system.fails(&["apply", "-f", &file, "--deploy"])?;
-    assert!(error.contains("skip or lose records"), "{error}");
-    let arguments = ["apply", "-f", &file, "--deploy", "--allow-breaking"];
-    system.ok(&[&arguments[..], &["--wait"]].concat())?;
-
-    system.write("orders.json", &api(&["a", "b"]))?;
-    let error = system.fails(&arguments)?;
-    assert!(error.contains("the edge released is older"), "{error}");
-    system.kill("released")?;
-    eventually("the switch", TEST_TIMEOUT, || {
-        Ok(system.run(&arguments)?.code == 0)
-    })
-}

@@ -3,19 +3,17 @@
 use std::{
     env,
     fs::{self, File},
+    net::Ipv4Addr,
     path::{Path, PathBuf},
     process::Command,
 };
 
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use serde_json::Value;
 use tempfile::TempDir;
-use tidegate_testkit::{EdgeAddresses, System, TEST_TIMEOUT, eventually, http};
+use tidegate_testkit::System;
 
 use crate::definitions::TIDEGATE;
-
-/// The releases, oldest first, with their feature levels.
-const RELEASES: [(&str, u32); 3] = [("1a46b3e7", 4), ("975d98d7", 5), ("b397792f", 6)];
 
 /// API keys and the status of a request with each.
 pub(super) const KEYS: [(&str, u16); 4] = [
@@ -38,11 +36,15 @@ pub(super) const AUTOMATION_OUTPUTS: &str = "automation.json";
 pub(super) const ROOTS: &str = "roots.pem";
 /// A user's token, and the signing secret of the webhook subscription.
 pub(super) const CREDENTIALS: &str = "credentials.json";
+/// A folder of manifests with their tests, which archives have from feature level 7 on.
+pub(super) const MANIFESTS: &str = "manifests";
 /// The uploaded file.
 pub(super) const IMAGE: &str = "logo.png";
 pub(super) const NOTIFIER_SECRET: &str = "whsec_dGhlIHNlY3JldCBvZiBhIG5vdGlmaWVyIHRlc3Q=";
-/// Where notifiers, the webhook subscription and the LLM API send. No other test uses this loopback address.
+/// Where notifiers, webhooks, proxies and routes send. No other test uses this loopback address.
 pub(super) const CALLBACK: &str = "127.0.97.5:9750";
+/// Where edges bind the stored ports of gateways. No other test uses this loopback address either.
+pub(super) const GATEWAY_HOST: Ipv4Addr = Ipv4Addr::new(127, 0, 97, 6);
 /// Settings of nodes, with which nothing in an archive expires.
 pub(super) const KEEP_ALL: &str = "keep-all.toml";
 
@@ -54,17 +56,22 @@ pub(super) fn path(release: &str) -> PathBuf {
     folder.join(format!("{release}.tar.gz"))
 }
 
-/// Unpacks the files of each release whose feature level `is_wanted`, and runs `check` on them.
-pub(super) fn for_each_release(
-    is_wanted: impl Fn(u32) -> bool,
-    check: impl Fn(&Path) -> anyhow::Result<()>,
-) -> anyhow::Result<()> {
-    let wanted = Vec::from_iter(RELEASES.iter().filter(|(_, level)| is_wanted(*level)));
-    ensure!(!wanted.is_empty(), "no release has such a level");
-    // The archives name fixed addresses, and two copies of one cluster would treat each other's nodes as members.
+/// Waits until no other test uses an archive. They name fixed addresses, and two copies of one cluster would treat each
+/// other's nodes as members.
+pub(super) fn lock() -> anyhow::Result<File> {
     let lock = File::create(env::temp_dir().join("tidegate-releases.lock"))?;
     lock.lock()?;
-    for (release, _) in wanted {
+    Ok(lock)
+}
+
+/// The unpacked files of a release.
+pub(super) struct Archive {
+    folder: TempDir,
+    _lock: File,
+}
+
+impl Archive {
+    pub(super) fn unpack(release: &str) -> anyhow::Result<Self> {
         let folder = TempDir::new()?;
         let mut tar = Command::new("tar");
         tar.arg("-xzf").arg(path(release)).current_dir(&folder);
@@ -72,34 +79,22 @@ pub(super) fn for_each_release(
         let retentions = ["audit", "analytics", "analytics-log"];
         let settings = retentions.map(|name| format!("{name}-retention = '1000y'\n"));
         fs::write(folder.path().join(KEEP_ALL), settings.concat())?;
-        check(folder.path()).with_context(|| format!("release {release}"))?;
+        Ok(Self {
+            folder,
+            _lock: lock()?,
+        })
     }
-    Ok(())
-}
 
-/// Starts the node of an unpacked archive, without its edge.
-pub(super) fn start_node(folder: &Path) -> anyhow::Result<System> {
-    let settings = format!("--control-config={}", folder.join(KEEP_ALL).display());
-    System::start_in(&TIDEGATE, folder, &["--edges=0", "--no-sample", &settings])
-}
+    pub(super) fn folder(&self) -> &Path {
+        self.folder.path()
+    }
 
-/// Starts an edge that knows nothing but what the node has read, and returns its addresses once it is ready.
-pub(super) fn add_edge(system: &System, region: &str) -> anyhow::Result<EdgeAddresses> {
-    let bundle = system.ok(&["token", "create", "--kind", "edge"])?;
-    let bundle = system.write(&format!("{region}.join"), &bundle)?;
-    // The bundle has the node's recorded address, but the node uses another if that port is taken.
-    let node = system.address("control", 0, "grpc")?;
-    let settings = [
-        &format!("--control=https://{node}"),
-        &format!("--region={region}"),
-        "--https=127.0.0.1:0",
-        "--webhook-allowed-networks=127.0.0.0/8",
-    ];
-    let addresses = system.add_edge(&format!("edge-{region}"), &bundle, &settings)?;
-    eventually("the new edge to be ready", TEST_TIMEOUT, || {
-        Ok(http::get(addresses.of("technical")?, "/health/ready")?.status == 200)
-    })?;
-    Ok(addresses)
+    /// Starts its node, without an edge.
+    pub(super) fn start_node(&self) -> anyhow::Result<System> {
+        let folder = self.folder();
+        let settings = format!("--control-config={}", folder.join(KEEP_ALL).display());
+        System::start_in(&TIDEGATE, folder, &["--edges=0", "--no-sample", &settings])
+    }
 }
 
 /// Compares what `run` returns for the commands in a file of outputs with what the release printed.
@@ -123,9 +118,13 @@ pub(super) fn compare_outputs(
 /// True if `current` is `released`, apart from fields that were added.
 fn contains(current: &Value, released: &Value) -> bool {
     match (current, released) {
-        (Value::Object(current), Value::Object(released)) => released
-            .iter()
-            .all(|(name, value)| current.get(name).is_some_and(|it| contains(it, value))),
+        (Value::Object(current), Value::Object(released)) => {
+            released.iter().all(|(name, value)| {
+                current
+                    .get(name)
+                    .is_some_and(|field| contains(field, value))
+            })
+        }
         (Value::Array(current), Value::Array(released)) => {
             current.len() == released.len()
                 && current.iter().zip(released).all(|(a, b)| contains(a, b))

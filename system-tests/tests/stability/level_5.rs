@@ -1,18 +1,13 @@
 //! What releases store from feature level 5 on still does its job. `stored.rs` compares what commands print about it.
 
-use std::fs;
+use std::{fs, net::SocketAddr};
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{
-    System, TEST_TIMEOUT,
-    callback::{Callback, Reply},
-    eventually, http,
-};
+use tidegate_testkit::{System, TEST_TIMEOUT, callback::Callback, eventually, http};
 
 use super::archive::{
-    ANALYTICS_OUTPUTS, CALLBACK, CREDENTIALS, IMAGE, NOTIFIER_SECRET, OUTPUTS, add_edge,
-    compare_outputs, for_each_release, start_node,
+    ANALYTICS_OUTPUTS, CREDENTIALS, IMAGE, NOTIFIER_SECRET, OUTPUTS, compare_outputs,
 };
 use crate::{
     cluster::extra_node::ExtraNode,
@@ -20,76 +15,80 @@ use crate::{
     users::caller::{Caller, PASSWORD},
 };
 
-fn on_each_node(check: impl Fn(&System) -> anyhow::Result<()>) -> anyhow::Result<()> {
-    for_each_release(|level| level >= 5, |folder| check(&start_node(folder)?))
+pub(super) fn check_analytics(system: &System) -> anyhow::Result<()> {
+    let outputs = system.data_dir().join(ANALYTICS_OUTPUTS);
+    compare_outputs(&outputs, |command| system.json(command))
+}
+
+/// A new node installs the released Raft snapshot.
+pub(super) fn check_raft_snapshot(system: &System) -> anyhow::Result<()> {
+    let bundle = system.ok(&["token", "create", "--kind", "node"])?;
+    let node = ExtraNode::join(system, "new", &system.write("node.join", &bundle)?)?;
+    eventually("the node to be added", TEST_TIMEOUT, || {
+        system.ok(&["cluster", "add", &node.raft]).map(|_| true)
+    })?;
+    // The log no longer begins at its first entry, so only the snapshot lets the node catch up.
+    eventually("the node to catch up", TEST_TIMEOUT, || {
+        node.ok(system, &["get", "apis"]).map(|_| true)
+    })?;
+    ensure!(fs::read_dir(node.data_dir.join("snapshots"))?.count() > 0);
+    let outputs = system.data_dir().join(OUTPUTS);
+    compare_outputs(&outputs, |command| node.json(system, command))?;
+    system.ok(&["cluster", "remove", &node.id()?]).map(drop)
+}
+
+/// `canary` is an edge in the first wave of the paused rollouts, and `other` one in their last wave.
+pub(super) fn check(
+    system: &System,
+    callback: &Callback,
+    canary: SocketAddr,
+    other: SocketAddr,
+) -> anyhow::Result<()> {
+    check_users_files_and_audit_records(system)?;
+    check_rollout(system, canary, other)?;
+    check_signatures(system, callback)
+}
+
+fn check_users_files_and_audit_records(system: &System) -> anyhow::Result<()> {
+    let mut ada = Caller::anonymous(system, "ada");
+    assert!(ada.log_in("ada", PASSWORD)?.status.success());
+    ada.token = Some(credential(system, "token")?);
+    assert_eq!(ada.column("get apis", "name")?, ["Orders"]);
+
+    let admin = Caller::admin(system)?;
+    let hash = admin.column("media list", "hash")?.concat();
+    let download = admin.command(&format!("media download {hash}"))?.output()?;
+    assert_eq!(download.stdout, fs::read(system.data_dir().join(IMAGE))?);
+
+    admin.ok("app create upgraded")?;
+    let verified = admin.json("audit verify")?;
+    assert!(verified["intact"] == true && verified["firstSequence"] == 1);
+    Ok(())
+}
+
+fn check_rollout(system: &System, canary: SocketAddr, other: SocketAddr) -> anyhow::Result<()> {
+    assert_eq!(http::get(canary, "/shop")?.text(), "new");
+    assert_eq!(http::get(other, "/shop")?.text(), "old");
+    system.ok(&["rollout", "resume", "Shop"])?;
+    eventually("the last wave", TEST_TIMEOUT, || {
+        Ok(http::get(other, "/shop")?.text() == "new")
+    })?;
+    system
+        .ok(&["rollout", "status", "Shop", "--wait"])
+        .map(drop)
+}
+
+/// The notifier and the webhook subscription sign with their released secrets.
+fn check_signatures(system: &System, callback: &Callback) -> anyhow::Result<()> {
+    system.ok(&["start", "Stopped"])?;
+    let notification = &callback.wait_for("/notifier", 1)?[0];
+    assert!(is_signed(notification, NOTIFIER_SECRET));
+    let message = &callback.wait_for("/webhook", 1)?[0];
+    assert!(is_signed(message, &credential(system, "signingSecret")?));
+    Ok(())
 }
 
 fn credential(system: &System, name: &str) -> anyhow::Result<String> {
     let all: Value = serde_json::from_slice(&fs::read(system.data_dir().join(CREDENTIALS))?)?;
     Ok(all[name].as_str().context("a credential")?.to_owned())
-}
-
-#[test]
-fn released_users_files_audit_records_and_analytics_are_usable() -> anyhow::Result<()> {
-    on_each_node(|system| {
-        let folder = system.data_dir();
-        compare_outputs(&folder.join(ANALYTICS_OUTPUTS), |it| system.json(it))?;
-
-        let mut ada = Caller::anonymous(system, "ada");
-        assert!(ada.log_in("ada", PASSWORD)?.status.success());
-        ada.token = Some(credential(system, "token")?);
-        assert_eq!(ada.column("get apis", "name")?, ["Orders"]);
-
-        let admin = Caller::admin(system)?;
-        let hash = admin.column("media list", "hash")?.concat();
-        let download = admin.command(&format!("media download {hash}"))?.output()?;
-        assert_eq!(download.stdout, fs::read(folder.join(IMAGE))?);
-
-        admin.ok("app create upgraded")?;
-        let verified = admin.json("audit verify")?;
-        assert!(verified["intact"] == true && verified["firstSequence"] == 1);
-        Ok(())
-    })
-}
-
-#[test]
-fn a_released_rollout_completes_and_released_webhooks_are_signed() -> anyhow::Result<()> {
-    on_each_node(|system| {
-        let callback = Callback::listen(CALLBACK.parse()?, None, |_| Reply::Status(200))?;
-        let (canary, other) = (
-            add_edge(system, "canary")?.of("http")?,
-            add_edge(system, "other")?.of("http")?,
-        );
-        assert_eq!(http::get(canary, "/shop")?.text(), "new");
-        assert_eq!(http::get(other, "/shop")?.text(), "old");
-        system.ok(&["rollout", "resume", "Shop"])?;
-        eventually("the last wave", TEST_TIMEOUT, || {
-            Ok(http::get(other, "/shop")?.text() == "new")
-        })?;
-        system.ok(&["rollout", "status", "Shop", "--wait"])?;
-
-        system.ok(&["start", "Stopped"])?;
-        let notification = &callback.wait_for("/notifier", 1)?[0];
-        assert!(is_signed(notification, NOTIFIER_SECRET));
-        let message = &callback.wait_for("/webhook", 1)?[0];
-        assert!(is_signed(message, &credential(system, "signingSecret")?));
-        Ok(())
-    })
-}
-
-#[test]
-fn a_new_node_installs_a_released_raft_snapshot() -> anyhow::Result<()> {
-    on_each_node(|system| {
-        let bundle = system.ok(&["token", "create", "--kind", "node"])?;
-        let node = ExtraNode::join(system, "new", &system.write("node.join", &bundle)?)?;
-        eventually("the node to be added", TEST_TIMEOUT, || {
-            system.ok(&["cluster", "add", &node.raft]).map(|_| true)
-        })?;
-        // The log no longer begins at its first entry, so only the snapshot lets the node catch up.
-        eventually("the node to catch up", TEST_TIMEOUT, || {
-            node.ok(system, &["get", "apis"]).map(|_| true)
-        })?;
-        ensure!(fs::read_dir(node.data_dir.join("snapshots"))?.count() > 0);
-        compare_outputs(&system.data_dir().join(OUTPUTS), |it| node.json(system, it))
-    })
 }

@@ -9,9 +9,7 @@ use tidegate_testkit::{
     eventually, http,
 };
 
-use super::archive::{
-    AUTOMATION_OUTPUTS, CALLBACK, ROOTS, add_edge, compare_outputs, for_each_release, start_node,
-};
+use super::archive::{AUTOMATION_OUTPUTS, ROOTS, compare_outputs};
 use crate::{
     rest::client::{Rest, RestResponse},
     users::caller::{Caller, succeeded},
@@ -26,37 +24,36 @@ const KIOSK_KEY: &str = "kiosk-key-0123456789";
 const COMPLETION: &str = "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nConnection: close\r\n\r\n\
     {\"model\": \"small\", \"choices\": [], \"usage\": {\"prompt_tokens\": 1200, \"completion_tokens\": 34}}";
 
-#[test]
-fn released_owners_specifications_and_llm_apis_are_usable() -> anyhow::Result<()> {
-    for_each_release(
-        |level| level >= 6,
-        |folder| {
-            let callback = Callback::listen(CALLBACK.parse()?, None, reply)?;
-            let system = start_node(folder)?;
-            let edge = add_edge(&system, "other")?.of("http")?;
-            check_specifications(&system)?;
-            chat(edge)?;
-            check_rollout(&system, edge)?;
+/// `canary` is an edge in the first wave of the paused rollouts, and `other` one in their last wave.
+pub(super) fn check(
+    system: &System,
+    callback: &Callback,
+    canary: SocketAddr,
+    other: SocketAddr,
+) -> anyhow::Result<()> {
+    check_specifications(system)?;
+    chat(other)?;
+    check_rollout(system, canary, other)?;
+    check_owners(system)?;
+    // The path is a secret of the notifier's template.
+    let notification = &callback.wait_for("/hidden", 1)?[0];
+    assert!(notification.body.contains("Tidegate API_STOPPED"));
+    Ok(())
+}
 
-            let admin = Caller::admin(&system)?;
-            let (bob, other) = (admin.token("bob", "--user bob")?, admin.publisher("other")?);
-            for command in [
-                "member add ada --policy-group Banner",
-                "member add ada --group retail",
-                "stop Chat",
-            ] {
-                assert!(other.ok(command).is_err(), "{command}");
-                bob.ok(command)?;
-            }
-            // The path is a secret of the notifier's template.
-            assert!(
-                callback.wait_for("/hidden", 1)?[0]
-                    .body
-                    .contains("Tidegate API_STOPPED")
-            );
-            Ok(())
-        },
-    )
+/// Only their owners can change a shared policy group, a group and an API.
+fn check_owners(system: &System) -> anyhow::Result<()> {
+    let admin = Caller::admin(system)?;
+    let (bob, other) = (admin.token("bob", "--user bob")?, admin.publisher("other")?);
+    for command in [
+        "member add ada --policy-group Banner",
+        "member add ada --group retail",
+        "stop Chat",
+    ] {
+        assert!(other.ok(command).is_err(), "{command}");
+        bob.ok(command)?;
+    }
+    Ok(())
 }
 
 /// The specifications read as they did, and only their manager can write them again.
@@ -75,8 +72,8 @@ fn check_specifications(system: &System) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The paused rollout of a shared policy group reaches `edge`, which is in its last wave.
-fn check_rollout(system: &System, edge: SocketAddr) -> anyhow::Result<()> {
+/// The paused rollout of a shared policy group goes on to its last wave.
+fn check_rollout(system: &System, canary: SocketAddr, other: SocketAddr) -> anyhow::Result<()> {
     let has_banner = |edge, banner| {
         let response = http::get_with(
             edge,
@@ -85,10 +82,10 @@ fn check_rollout(system: &System, edge: SocketAddr) -> anyhow::Result<()> {
         )?;
         anyhow::Ok(response.header("x-banner") == Some(banner))
     };
-    assert!(has_banner(add_edge(system, "canary")?.of("http")?, "new")?);
-    assert!(has_banner(edge, "old")?);
+    assert!(has_banner(canary, "new")?);
+    assert!(has_banner(other, "old")?);
     system.ok(&["rollout", "resume", "Banner", "--kind=shared-policy-group"])?;
-    eventually("the last wave", TEST_TIMEOUT, || has_banner(edge, "new"))
+    eventually("the last wave", TEST_TIMEOUT, || has_banner(other, "new"))
 }
 
 /// Calls the API of the specifications at a wildcard host, and verifies each stored certificate.
@@ -137,11 +134,11 @@ pub(super) fn automate(
     )
 }
 
-/// Responds as the provider of the LLM API, and as the receiver of webhooks.
+/// Responds as the provider of the LLM API, and to all other calls with their target.
 pub(super) fn reply(call: &Call) -> Reply {
     match call.target.as_str() {
         "/v1/chat/completions" => Reply::Truncated(COMPLETION),
-        _ => Reply::Status(200),
+        target => Reply::Body(target.to_owned()),
     }
 }
 

@@ -2,12 +2,14 @@
 //! fully readable. Each program's own tests check its command line.
 
 mod archive;
+mod broker;
 mod interfaces;
 mod level_5;
 mod level_6;
+mod level_7;
+mod programs;
 mod protobuf;
 mod record;
 mod record_level_6;
-mod sessions;
+mod record_level_7;
 mod stored;
-mod unlisted_keys;

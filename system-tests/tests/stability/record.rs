@@ -9,9 +9,11 @@ use tidegate_testkit::{HANG_TIMEOUT, System, TEST_TIMEOUT, callback::Callback, e
 use super::{
     archive::{
         self, ANALYTICS_OUTPUTS, AUTOMATION_OUTPUTS, BACKUPS, CALLBACK, CREDENTIALS, IMAGE, KEYS,
-        NOTIFIER_SECRET, OUTPUTS, Outputs, ROOTS,
+        MANIFESTS, NOTIFIER_SECRET, OUTPUTS, Outputs, ROOTS,
     },
-    level_6, record_level_6,
+    level_6,
+    programs::{EU_EDGE, Edge},
+    record_level_6, record_level_7,
 };
 use crate::{media::files::png, rollouts::fixture::shop, users::caller::PASSWORD};
 
@@ -24,7 +26,7 @@ const PLAN: &str = r#"{"cluster_id": "released", "edges": [], "upstream": "127.0
 
 /// Commands that read the replicated state. After ` / ` come the fields that change while a node runs.
 const COMMANDS: &[&str] = &[
-    "get apis",
+    "get apis / health",
     "get applications",
     "get dictionaries",
     "get shared-policy-groups",
@@ -61,6 +63,18 @@ const COMMANDS: &[&str] = &[
     "export Till --format gravitee",
     "subscription list --api Till",
     "rollout status Banner --kind shared-policy-group / regions edges",
+    "export Guarded --format gravitee",
+    "export Stock --format gravitee",
+    "export Stream --format gravitee",
+    "plan list --api Stock",
+    "subscription list --api Guarded",
+    "get gateways / state edges problem problems",
+    "get routes / state edges problem problems",
+    "history Stream",
+    "rollout status Stream / regions edges",
+    "get role ROUTER",
+    "get apis --environment migrated / health",
+    "get applications --environment migrated",
 ];
 
 #[test]
@@ -69,13 +83,19 @@ fn record_a_release() -> anyhow::Result<()> {
     let program =
         env::var("RELEASE_PROGRAM").context("RELEASE_PROGRAM: the tidegate of the release")?;
     let name = env::var("RELEASE_NAME").context("RELEASE_NAME: its commit")?;
+    let _lock = archive::lock()?;
     let folder = tempfile::tempdir()?;
     fs::write(folder.path().join("dev.json"), PLAN)?;
     let callback = Callback::listen(CALLBACK.parse()?, None, level_6::reply)?;
     let system = System::start_in(&program, folder.path(), &["--no-sample"])?;
     store_apis(&system)?;
     store_resources(&system)?;
+    // The keys and sealed values above are of the first generation of secrets, and those below of the second.
+    run(&system, "cluster rotate secrets")?;
     record_level_6::store(&system)?;
+    let eu_edge = Edge::join(&program, &system, EU_EDGE, "eu")?;
+    record_level_7::store(&system, &eu_edge)?;
+    eu_edge.process.stop()?;
     send_traffic(&system, &callback)?;
     cause_raft_snapshot(&system)?;
     // RocksDB turns its write-ahead log into tables when it opens, so the archive holds both.
@@ -87,14 +107,27 @@ fn record_a_release() -> anyhow::Result<()> {
     write_outputs(&system)?;
     run(&system, &backup)?;
     system.stop()?;
-    fs::remove_file(folder.path().join("edge-1/endpoints.json"))?;
     let mut tar = Command::new("tar");
     tar.current_dir(folder.path());
-    // RocksDB's text logs name the paths of the recording machine.
-    tar.args(["--owner=0", "--group=0", "--exclude=LOG*", "-czf"]);
+    // RocksDB's text logs name the paths of the recording machine, and an edge's `endpoints.json` its ports.
+    tar.args(["--exclude=LOG*", "--exclude=endpoints.json"]);
+    tar.args(["--owner=0", "--group=0", "-czf"]);
     tar.arg(archive::path(&name));
-    tar.args(["control-1", "edge-1", "pki/ca.pem", "pki/cluster.key"]);
-    tar.args(["admin-token", "dev.json", CREDENTIALS, IMAGE, ROOTS]);
+    tar.args([
+        "control-1",
+        "edge-1",
+        EU_EDGE,
+        "pki/ca.pem",
+        "pki/cluster.key",
+    ]);
+    tar.args([
+        "admin-token",
+        "dev.json",
+        CREDENTIALS,
+        IMAGE,
+        ROOTS,
+        MANIFESTS,
+    ]);
     ensure!(
         tar.args([OUTPUTS, ANALYTICS_OUTPUTS, AUTOMATION_OUTPUTS])
             .args(BACKUPS)
@@ -104,7 +137,7 @@ fn record_a_release() -> anyhow::Result<()> {
     Ok(())
 }
 
-fn run(system: &System, command: &str) -> anyhow::Result<Value> {
+pub(super) fn run(system: &System, command: &str) -> anyhow::Result<Value> {
     system.json(&command.split(' ').collect::<Vec<_>>())
 }
 
@@ -193,7 +226,7 @@ fn cause_raft_snapshot(system: &System) -> anyhow::Result<()> {
 
 fn write_outputs(system: &System) -> anyhow::Result<()> {
     let now = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
-    let mut commands = Vec::from_iter(COMMANDS.iter().map(|it| (*it).to_owned()));
+    let mut commands = Vec::from_iter(COMMANDS.iter().map(|&command| command.to_owned()));
     commands.push(format!(
         "audit list --organization --limit 1000 --until {now}"
     ));
@@ -210,6 +243,8 @@ fn write_outputs(system: &System) -> anyhow::Result<()> {
         format!("logs --details Orders {range}"),
         format!("stats Chat --by model,region {range} / gaps silentEdges"),
         format!("logs --details Chat {range}"),
+        format!("stats Stream {range} / gaps silentEdges"),
+        format!("logs --details Stock {range}"),
     ];
     for (file, commands) in [(OUTPUTS, &commands[..]), (ANALYTICS_OUTPUTS, &analytics)] {
         let outputs = commands.iter().map(|command| output(system, command));

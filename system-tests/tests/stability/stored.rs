@@ -1,153 +1,171 @@
-//! The data directory, edge cache and backup of each release in `releases/` are fully readable. See
+//! The edge caches, data directory and backup of each release in `releases/` are fully readable. See
 //! `record.rs` for their contents.
 
 use std::{
-    ffi::OsStr,
     net::{Ipv4Addr, TcpListener},
     path::Path,
-    process::{Child, Command, Stdio},
+    process::Command,
 };
 
-use anyhow::ensure;
-use tidegate_testkit::{EdgeAddresses, System, TEST_TIMEOUT, eventually, http, wait_for};
+use anyhow::{Context as _, ensure};
+use serde_json::json;
+use tidegate_testkit::{System, TEST_TIMEOUT, callback::Callback, eventually, http};
 
 use super::{
-    archive::{
-        BACKUPS, KEEP_ALL, KEYS, OUTPUTS, RESPONSE, ROOTS, add_edge, compare_outputs,
-        for_each_release, start_node,
-    },
-    level_6::check_certificates,
+    archive::{Archive, BACKUPS, CALLBACK, KEEP_ALL, KEYS, OUTPUTS, RESPONSE, compare_outputs},
+    level_5, level_6, level_7,
+    programs::{EU_EDGE, Edge, Process},
 };
-use crate::definitions::TIDEGATE;
+use crate::{cluster::extra_node::control, definitions::TIDEGATE};
+
+/// A node that starts on older data raises the cluster to this feature level.
+const MINIMUM_LEVEL: u32 = 7;
 
 #[test]
-fn a_released_data_directory_opens_whole() -> anyhow::Result<()> {
-    for_each_release(|_| true, |folder| check_node(&start_node(folder)?))
+fn the_data_of_release_1a46b3e7_is_usable() -> anyhow::Result<()> {
+    check_release("1a46b3e7", 4)
 }
 
 #[test]
-fn released_apis_belong_to_the_administrator_until_they_are_transferred() -> anyhow::Result<()> {
-    for_each_release(
-        |level| level == 4,
-        |folder| {
-            let system = start_node(folder)?;
-            let owner =
-                || anyhow::Ok(system.json(&["get", "api", "Orders"])?["primaryOwner"].take());
-            assert_eq!(owner()?, "administrator");
-            let create = ["user", "create", "ada", "--no-password"];
-            assert!(system.fails(&create)?.contains("feature level"));
-            system.ok(&["cluster", "raise-level"])?;
-            system.ok(&create)?;
-            system.ok(&["member", "transfer", "ada", "--api", "Orders"])?;
-            assert_eq!(owner()?, "ada");
-            Ok(())
-        },
-    )
+fn the_data_of_release_975d98d7_is_usable() -> anyhow::Result<()> {
+    check_release("975d98d7", 5)
 }
 
 #[test]
-fn scores_and_imports_with_documentation_work_before_the_level_is_raised() -> anyhow::Result<()> {
-    for_each_release(
-        |level| level == 4,
-        |folder| {
-            let system = start_node(folder)?;
-            let rest = crate::rest::client::Rest::admin(&system)?;
-            assert!(rest.get("/apis/Orders/scoring")?.json(200)?["summary"]["score"].is_number());
-            let payload = "{openapi: 3.1.0, info: {title: New, version: '1'}, servers: [{url: 'http://127.0.0.1:9/new'}]}";
-            let import = serde_json::json!({"payload": payload, "withDocumentation": true});
-            let imported = rest.post("/apis/_import/swagger", &import)?.json(201)?;
-            assert!(imported["notice"].to_string().contains("feature level"));
-            Ok(())
-        },
-    )
+fn the_data_of_release_b397792f_is_usable() -> anyhow::Result<()> {
+    check_release("b397792f", 6)
 }
 
 #[test]
-fn a_released_backup_restores_whole() -> anyhow::Result<()> {
-    for_each_release(
-        |_| true,
-        |folder| {
-            // The restored node takes the addresses of the system's node, so that the system's commands reach it.
-            let system = start_node(folder)?;
-            system.kill("control-1")?;
-            let mut settings = vec![
-                "--data-dir=restored".to_owned(),
-                "--cluster-key=pki/cluster.key".to_owned(),
-                format!("--config={KEEP_ALL}"),
-            ];
-            for port in ["grpc", "raft", "rest"] {
-                settings.push(format!("--{port}={}", system.address("control", 0, port)?));
-            }
-            let mut restore = Command::new(&*TIDEGATE);
-            restore.current_dir(folder).args([
-                "cluster",
-                "restore",
-                "--root-key=control-1/root.key",
-            ]);
-            let output = restore.args(BACKUPS).args(&settings).output()?;
-            ensure!(output.status.success(), "{output:?}");
-            let _node = Process::start("tidegate-control", folder, &settings)?;
-            eventually("the restored node to serve", TEST_TIMEOUT, || {
-                Ok(system.run(&["get", "apis"])?.code == 0)
-            })?;
-            check_node(&system)
-        },
-    )
+fn the_data_of_release_7cea6187_is_usable() -> anyhow::Result<()> {
+    check_release("7cea6187", 7)
 }
 
-#[test]
-fn an_edge_serves_from_a_released_cache_without_a_node() -> anyhow::Result<()> {
-    for_each_release(
-        |_| true,
-        |folder| {
-            let silent_node = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-            let control = format!("--control=https://{}", silent_node.local_addr()?);
-            let settings = [
-                "--edge-id=edge-1",
-                "--data-dir=edge-1",
-                "--http=127.0.0.1:0",
-                "--https=127.0.0.1:0",
-                "--technical=127.0.0.1:0",
-                &control,
-            ];
-            let _edge = Process::start("tidegate-edge", folder, &settings)?;
-            let edge = wait_for("the edge to listen", TEST_TIMEOUT, || {
-                EdgeAddresses::read(&folder.join("edge-1/endpoints.json")).map(Some)
-            })?;
-            check_traffic(folder, &edge)
-        },
-    )
+/// `level` is the feature level of the release.
+fn check_release(commit: &str, level: u32) -> anyhow::Result<()> {
+    let archive = Archive::unpack(commit)?;
+    let callback = Callback::listen(CALLBACK.parse()?, None, level_6::reply)?;
+    let _broker = (level >= 7).then(level_7::start_broker).transpose()?;
+    check_caches(archive.folder(), level).context("the caches of edges")?;
+    let system = archive.start_node()?;
+    check_data_directory(&system, &callback, level).context("the data directory")?;
+    check_backup(&system, level).context("the backup")
 }
 
-/// A program that is killed when this is dropped.
-struct Process(Child);
-
-impl Process {
-    fn start(program: &str, folder: &Path, settings: &[impl AsRef<OsStr>]) -> anyhow::Result<Self> {
-        let mut command = Command::new(Path::new(&*TIDEGATE).with_file_name(program));
-        command
-            .current_dir(folder)
-            .args(settings)
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
-        Ok(Self(command.spawn()?))
+/// Edges serve from their caches without a node.
+fn check_caches(folder: &Path, level: u32) -> anyhow::Result<()> {
+    let silent_node = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+    let control = format!("--control=https://{}", silent_node.local_addr()?);
+    let start = |name, region| Edge::start(&TIDEGATE, folder, name, region, &[&control]);
+    check_traffic(folder, &start("edge-1", "local")?, level)?;
+    if level >= 7 {
+        level_7::check_traffic(folder, &start(EU_EDGE, "eu")?)?;
     }
+    Ok(())
 }
 
-impl Drop for Process {
-    fn drop(&mut self) {
-        // It may have exited already.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+fn check_data_directory(system: &System, callback: &Callback, level: u32) -> anyhow::Result<()> {
+    // These compare recorded outputs, so they precede all requests and changes.
+    check_state(system, level)?;
+    if level >= 5 {
+        level_5::check_analytics(system)?;
+        level_5::check_raft_snapshot(system)?;
     }
+
+    let edge = check_new_edges(system, "other", level)?;
+    let address = edge.address("http")?;
+    if level == 4 {
+        check_default_owner(system)?;
+    } else {
+        let canary_edge = Edge::join(&TIDEGATE, system, "edge-canary", "canary")?;
+        let canary = canary_edge.address("http")?;
+        level_5::check(system, callback, canary, address)?;
+        if level >= 6 {
+            level_6::check(system, callback, canary, address)?;
+        }
+    }
+    if level >= 7 {
+        level_7::check(system)?;
+    }
+    check_levels(system)?;
+    check_rollback(system, &edge)
 }
 
-/// Compares the node's state with the recorded outputs, and sends traffic through a new edge.
-fn check_node(system: &System) -> anyhow::Result<()> {
-    compare_outputs(&system.data_dir().join(OUTPUTS), |it| system.json(it))?;
-    let edge = add_edge(system, "new")?;
-    check_traffic(system.data_dir(), &edge)?;
-    let edge = edge.of("http")?;
+fn check_backup(system: &System, level: u32) -> anyhow::Result<()> {
+    // The restored node takes the addresses of the system's node, so that the system's commands reach it.
+    system.kill("control-1")?;
+    let folder = system.data_dir();
+    let mut settings = vec![
+        "--cluster-key=pki/cluster.key".to_owned(),
+        format!("--config={KEEP_ALL}"),
+    ];
+    for port in ["grpc", "raft", "rest"] {
+        settings.push(format!("--{port}={}", system.address("control", 0, port)?));
+    }
+    let output = Command::new(&*TIDEGATE)
+        .current_dir(folder)
+        .args(["cluster", "restore", "--root-key=control-1/root.key"])
+        .args(BACKUPS)
+        .arg("--data-dir=restored")
+        .args(&settings)
+        .output()?;
+    ensure!(output.status.success(), "{output:?}");
+    let _node = Process::start(&control(), folder, "restored", &settings)?;
+    eventually("the restored node to serve", TEST_TIMEOUT, || {
+        Ok(system.run(&["get", "apis"])?.code == 0)
+    })?;
+    check_state(system, level)?;
+    check_rollback(system, &check_new_edges(system, "restored", level)?)
+}
+
+/// A node that has just started has the recorded state, and no higher feature level than it needs.
+fn check_state(system: &System, level: u32) -> anyhow::Result<()> {
+    let status = system.json(&["cluster", "status"])?;
+    ensure!(
+        status["featureLevel"] == level.max(MINIMUM_LEVEL),
+        "{status}"
+    );
+    compare_outputs(&system.data_dir().join(OUTPUTS), |command| {
+        system.json(command)
+    })
+}
+
+/// Sends traffic through new edges, and returns the one of `region`.
+fn check_new_edges(system: &System, region: &str, level: u32) -> anyhow::Result<Edge> {
+    if level >= 7 {
+        let edge = Edge::join(&TIDEGATE, system, &format!("edge-{region}-eu"), "eu")?;
+        level_7::check_traffic(system.data_dir(), &edge)?;
+    }
+    let edge = Edge::join(&TIDEGATE, system, &format!("edge-{region}"), region)?;
+    check_traffic(system.data_dir(), &edge, level)?;
+    Ok(edge)
+}
+
+/// APIs that are older than users belong to the administrator until they are transferred.
+fn check_default_owner(system: &System) -> anyhow::Result<()> {
+    let owner = || anyhow::Ok(system.json(&["get", "api", "Orders"])?["primaryOwner"].take());
+    assert_eq!(owner()?, "administrator");
+    system.ok(&["user", "create", "ada", "--no-password"])?;
+    system.ok(&["member", "transfer", "ada", "--api", "Orders"])?;
+    assert_eq!(owner()?, "ada");
+    Ok(())
+}
+
+/// A feature of the minimum level needs no command, and the cluster can be raised beyond that level.
+fn check_levels(system: &System) -> anyhow::Result<()> {
+    let gateway = json!({"apiVersion": "tidegate/v2", "kind": "Gateway", "metadata": {"name": "us.new"}, "spec": {"tag": "us"}});
+    let file = system.write("gateway.json", &gateway.to_string())?;
+    system.ok(&["apply", "-f", &file])?;
+    let raised = system.json(&["cluster", "raise-level"])?;
+    ensure!(
+        raised["after"].as_u64() > Some(MINIMUM_LEVEL.into()),
+        "{raised}"
+    );
+    Ok(())
+}
+
+fn check_rollback(system: &System, edge: &Edge) -> anyhow::Result<()> {
+    let edge = edge.address("http")?;
     system.ok(&["rollback", "Orders", "--to", "1"])?;
     eventually("the first deployment to be served", TEST_TIMEOUT, || {
         let response = http::get_with(edge, "/orders", &[("X-Gravitee-Api-Key", KEYS[0].0)])?;
@@ -155,11 +173,11 @@ fn check_node(system: &System) -> anyhow::Result<()> {
     })
 }
 
-fn check_traffic(folder: &Path, addresses: &EdgeAddresses) -> anyhow::Result<()> {
-    if folder.join(ROOTS).exists() {
-        check_certificates(folder, addresses.of("https")?)?;
+fn check_traffic(folder: &Path, edge: &Edge, level: u32) -> anyhow::Result<()> {
+    if level >= 6 {
+        level_6::check_certificates(folder, edge.address("https")?)?;
     }
-    let edge = addresses.of("http")?;
+    let edge = edge.address("http")?;
     for (key, status) in KEYS {
         let response = http::get_with(edge, "/orders", &[("X-Gravitee-Api-Key", key)])?;
         ensure!(

@@ -9,6 +9,9 @@ use tidegate_testkit::{
 use super::fixture::{CHART, NEXT_TAG, Operator, REPOSITORY, guide, retry};
 use crate::manual::page::substitute;
 
+/// The commit of release 0.2.0, whose chart has no setup job. Its notes form a cluster by hand.
+const MANUAL_CHART_COMMIT: &str = "b397792f";
+
 #[test]
 #[ignore = "starts a Kubernetes cluster"]
 fn an_upgrade_and_the_deletion_of_each_pod_fail_no_request() -> anyhow::Result<()> {
@@ -38,14 +41,33 @@ fn an_upgrade_and_the_deletion_of_each_pod_fail_no_request() -> anyhow::Result<(
 fn the_released_chart_upgrades_in_place() -> anyhow::Result<()> {
     let released = Image::tidegate("released", &latest_programs()?);
     Operator::run(&[released], |operator| {
-        install_by_released_notes(operator, "./released", "--set image.tag=released")?;
+        unpack_chart(operator, LATEST, "released")?;
+        operator.sh(
+            "helm install tidegate ./released -f values.yaml --wait --set image.tag=released",
+        )?;
+        operator.log_in()?;
+        let voters = operator.await_healthy()?;
+        operator.under_traffic(|| {
+            upgrade(operator)?;
+            assert_eq!(operator.members(3, 0)?, voters);
+            operator.sh("tidegate cluster raise-level").map(drop)
+        })
+    })
+}
+
+#[test]
+#[ignore = "starts a Kubernetes cluster, and builds the latest release"]
+fn a_cluster_that_was_formed_by_hand_upgrades_in_place() -> anyhow::Result<()> {
+    let released = Image::tidegate("released", &latest_programs()?);
+    Operator::run(&[released], |operator| {
+        install_by_hand(operator, "./manual", "--set image.tag=released")?;
         let voters = operator.await_healthy()?;
         operator.under_traffic(|| {
             upgrade(operator)?;
             assert_eq!(operator.members(3, 0)?, voters);
             let notes = operator.sh(&guide("A cluster that was formed by hand")?)?;
             ensure!(!notes.contains("tidegate-root-key"), "{notes}");
-            // Only the first pod had the admin token, and the released bundle has no uses left.
+            // Only the first pod had the admin token, and the bundle of the notes has no uses left.
             operator.sh(&guide("A lost volume")?)?;
             retry("a new voter", || {
                 ensure!(
@@ -61,10 +83,10 @@ fn the_released_chart_upgrades_in_place() -> anyhow::Result<()> {
 
 #[test]
 #[ignore = "starts a Kubernetes cluster"]
-fn a_script_for_the_released_chart_works_beside_the_setup_job() -> anyhow::Result<()> {
+fn a_script_for_the_manual_chart_works_beside_the_setup_job() -> anyhow::Result<()> {
     Operator::run(&[], |operator| {
         let backup = "--set control.backup.enabled=true,control.backup.existingClaim=backups";
-        install_by_released_notes(operator, CHART, backup)?;
+        install_by_hand(operator, CHART, backup)?;
         operator.await_healthy()?;
         operator.sh(&guide("Keys")?)?;
         operator.sh("cmp root.key tidegate-keys/root.key
@@ -119,18 +141,19 @@ fn upgrade(operator: &Operator<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Installs `chart`, and follows the notes of the latest release's chart.
-fn install_by_released_notes(
-    operator: &Operator<'_>,
-    chart: &str,
-    flags: &str,
-) -> anyhow::Result<()> {
+fn unpack_chart(operator: &Operator<'_>, commit: &str, folder: &str) -> anyhow::Result<()> {
     operator.sh(&format!(
-        "mkdir released
-         git -c 'safe.directory=*' -C '{REPOSITORY}' archive {LATEST}:{CHART} | tar -x -C released"
+        "mkdir {folder}
+         git -c 'safe.directory=*' -C '{REPOSITORY}' archive {commit}:{CHART} | tar -x -C {folder}"
     ))?;
+    Ok(())
+}
+
+/// Installs `chart`, and follows the notes of the chart without a setup job, which it unpacks as `./manual`.
+fn install_by_hand(operator: &Operator<'_>, chart: &str, flags: &str) -> anyhow::Result<()> {
+    unpack_chart(operator, MANUAL_CHART_COMMIT, "manual")?;
     let preview = operator.sh(&format!(
-        "helm install tidegate ./released -f values.yaml --dry-run=client {flags}"
+        "helm install tidegate ./manual -f values.yaml --dry-run=client {flags}"
     ))?;
     let (_, notes) = preview.split_once("\nNOTES:").context("no notes")?;
     let commands = Vec::from_iter(notes.lines().filter(|line| line.starts_with("  ")));

@@ -49,7 +49,6 @@ fn collisions_survive_an_upgrade_and_doctor_lists_them() -> anyhow::Result<()> {
 
     let system = System::start_in(&TIDEGATE, folder.path(), &["--no-sample"])?;
     let admin = Caller::admin(&system)?;
-    admin.ok("cluster raise-level")?;
     let report = admin.command("cluster doctor")?.output()?;
     let report = String::from_utf8_lossy(&report.stdout);
     for text in [
