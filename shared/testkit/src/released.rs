@@ -12,8 +12,7 @@ use serde_json::Value;
 
 use crate::install::run_script;
 
-/// The commits of the first and the second release.
-const FIRST: &str = "1a46b3e7";
+/// The commit of the second release.
 const SECOND: &str = "975d98d7";
 /// The commit of the latest release.
 pub const LATEST: &str = "7cea6187";
@@ -173,14 +172,6 @@ pub fn rest_routes(document: &Value) -> Vec<String> {
 
 fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
     object.as_object().into_iter().flatten()
-}
-
-/// Returns the path of the edge of the first release. The first call builds it, which takes minutes.
-///
-/// # Errors
-/// Fails if it cannot be built.
-pub fn first_edge() -> anyhow::Result<PathBuf> {
-    Ok(run_script("build-released.sh", &[FIRST, "tidegate-edge"])?.join("tidegate-edge"))
 }
 
 /// Returns the folder with the three programs of the latest release. The first call builds them, which takes minutes.
