@@ -1,6 +1,11 @@
 //! Request routing, CORS and CSRF protection.
 
-use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    fmt,
+    str::FromStr,
+    sync::{Arc, LazyLock},
+};
 
 use axum::{
     Router,
@@ -13,6 +18,7 @@ use axum::{
 use http::{HeaderName, HeaderValue, Method, StatusCode, header, request::Parts};
 use tidegate_model::{ErrorCode, ErrorKind};
 use tidegate_wire::problem::Problem;
+use tower::ServiceExt as _;
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use crate::{
@@ -80,11 +86,22 @@ pub enum RouterError {
     Method(Method),
 }
 
-/// Builds the REST router on top of the gRPC services. `origins` may call it from a browser.
+/// Returns the REST router on top of the gRPC services. `origins` may call it from a browser.
 ///
-/// # Errors
+/// The first request builds the routes, because compiling their schemas would be a third of a node's start.
+pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Router {
+    let (admin, origins) = (admin.clone(), origins.cloned());
+    let routes = Arc::new(LazyLock::new(move || build(&admin, origins.as_ref())));
+    Router::new().fallback(move |request: Request| async move {
+        match &**routes {
+            Ok(routes) => routes.clone().oneshot(request).await.into_response(),
+            Err(error) => response::problem(&response::internal(error)),
+        }
+    })
+}
+
 /// Fails if an operation has an invalid description, which the tests rule out.
-pub fn router(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, RouterError> {
+fn build(admin: &AdminApi, origins: Option<&Origins>) -> Result<Router, RouterError> {
     let (groups, automation) = (routes::all()?, automation::all()?);
     let (v1_bases, v1) = ([BASE_V1], routes::v1::operations()?);
     let mut methods: BTreeMap<String, MethodRouter> = BTreeMap::new();
@@ -321,7 +338,6 @@ mod tests {
     use axum::body::Body;
     use http_body_util::BodyExt as _;
     use serde_json::Value;
-    use tower::ServiceExt as _;
 
     use super::*;
 
@@ -330,7 +346,7 @@ mod tests {
         let rejecting = tower::service_fn(|_: http::Request<tonic::body::Body>| async {
             Ok(tonic::Status::unauthenticated("nobody").into_http())
         });
-        router(&AdminApi::new(rejecting), origins).unwrap()
+        router(&AdminApi::new(rejecting), origins)
     }
 
     async fn send(router: &Router, method: &str, path: &str) -> Response {
@@ -482,7 +498,7 @@ mod tests {
             .header(header::CONTENT_TYPE, "application/json")
             .extension(address)
             .body(Body::from(r#"{"user": "ada", "password": "wrong"}"#));
-        let router = router(&AdminApi::new(service), None).unwrap();
+        let router = router(&AdminApi::new(service), None);
         let response = router.oneshot(request.unwrap()).await.unwrap();
         assert_eq!(response.status(), StatusCode::UNAUTHORIZED);
         assert_eq!(response.headers()[header::WWW_AUTHENTICATE], "Bearer");
@@ -511,7 +527,7 @@ mod tests {
                     )
                     .into_http())
                 });
-            let router = router(&AdminApi::new(busy), None).unwrap();
+            let router = router(&AdminApi::new(busy), None);
             let response = send(&router, method, &format!("{subscription}{action}")).await;
             assert_eq!(response.status(), StatusCode::TOO_MANY_REQUESTS);
             assert_eq!(response.headers()[header::RETRY_AFTER], "1");

@@ -142,7 +142,7 @@ impl Node {
     ) -> anyhow::Result<JoinHandle<Option<()>>> {
         let admin = tidegate_rest::AdminApi::new(services());
         let origins = self.config.rest.origins.as_ref();
-        let router = tidegate_rest::router(&admin, origins)?;
+        let router = tidegate_rest::router(&admin, origins);
         let files = self
             .config
             .rest
