@@ -42,7 +42,6 @@ use crate::commands::kinds::{self, Kind};
     max_term_width = 100,
     arg_required_else_help = true,
     subcommand_required = true,
-    help_template = groups::template(),
     after_help = "To get started: tidegate dev\nExit codes: 0 success, 1 failure, 2 usage error, 3 no node \
      reachable, 4 differences found"
 )]
@@ -66,7 +65,7 @@ impl Cli {
                 arguments.extend(own);
             }
         }
-        let matches = Self::command().get_matches_from(arguments);
+        let matches = groups::with_groups(Self::command()).get_matches_from(arguments);
         let mut cli = Self::from_arg_matches(&matches)
             .unwrap_or_else(|error| error.format(&mut Self::command()).exit());
         cli.global.record_sources(&matches);

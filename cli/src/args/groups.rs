@@ -4,7 +4,7 @@
 
 use std::fmt::Write as _;
 
-use clap::{Command, Subcommand as _, builder::Styles};
+use clap::{Command, builder::Styles};
 
 const GROUPS: &[(&str, &[&str])] = &[
     (
@@ -39,9 +39,14 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Local", &["dev", "login", "whoami", "logout", "completion"]),
 ];
 
+/// Groups the commands in the help of `program`.
+pub(super) fn with_groups(program: Command) -> Command {
+    let template = template(&program);
+    program.help_template(template)
+}
+
 /// Creates the template for clap's help.
-pub(super) fn template() -> String {
-    let commands = super::command::Command::augment_subcommands(Command::new("tidegate"));
+fn template(commands: &Command) -> String {
     let styles = Styles::default();
     let (header, literal) = (styles.get_header(), styles.get_literal());
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
@@ -85,7 +90,7 @@ mod tests {
 
     #[test]
     fn the_list_fits_a_terminal() {
-        let help = Cli::command().render_help().to_string();
+        let help = with_groups(Cli::command()).render_help().to_string();
         let (list, options) = help.split_once("\nOptions:\n").unwrap();
         assert!(list.contains("\nDefinitions:\n  apply "), "{list}");
         assert!(list.lines().all(|line| line.len() <= 80), "{list}");
