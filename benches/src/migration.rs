@@ -14,9 +14,10 @@ use nix::sys::{
     time::TimeValLike as _,
 };
 use tidegate_testkit::{
-    System, TEST_TIMEOUT, Upstream, eventually,
+    System, TEST_TIMEOUT, Upstream,
     gravitee::{ADMIN_TOKEN, ENCRYPTION_SECRET, Generated, Size, StandIn},
     http::Connection,
+    promptly,
 };
 
 use crate::{page, process::cpu_us, programs::Programs};
@@ -147,7 +148,7 @@ fn measure(program: &Path, size: Size, upstream: &Upstream) -> anyhow::Result<Me
     let system = System::start(program, &["--no-sample"])?;
     let first = migrate(&system, &gravitee)?;
     let model = gravitee.model();
-    eventually(
+    promptly(
         "the edge to treat each key as Gravitee does",
         TEST_TIMEOUT,
         || check_keys(&system, &model).map(|()| true),

@@ -11,7 +11,7 @@ use tidegate_proto::admin::v1::{
     GetApplicationRequest, ListEdgesRequest, application_service_client::ApplicationServiceClient,
     edge_service_client::EdgeServiceClient,
 };
-use tidegate_testkit::{eventually, http};
+use tidegate_testkit::{http, promptly};
 use tokio::runtime::Runtime;
 
 use super::{
@@ -145,7 +145,7 @@ fn restart_node(runtime: &Runtime, cluster: &Cluster) -> anyhow::Result<Rows> {
     let stop = seconds(started);
     let started = Instant::now();
     cluster.system.restart(&stopped)?;
-    eventually("the node to respond", DEADLINE, || {
+    promptly("the node to respond", DEADLINE, || {
         let request = GetApplicationRequest {
             application: application(0),
             ..GetApplicationRequest::default()
@@ -178,7 +178,7 @@ fn restart_edge(cluster: &Cluster) -> anyhow::Result<Rows> {
     cluster.system.signal("control-1", Signal::SIGTERM)?;
     let started = Instant::now();
     cluster.system.restart(&stopped)?;
-    eventually("the edge to be ready", DEADLINE, || {
+    promptly("the edge to be ready", DEADLINE, || {
         Ok(http::get(technical, "/health/ready")?.status == 200)
     })?;
     Ok(vec![
@@ -199,7 +199,7 @@ fn change_ms(runtime: &Runtime, cluster: &Cluster, version: usize) -> anyhow::Re
     let deployment = results.first().and_then(|one| one.deployment.as_ref());
     let revision = deployment.context("it was deployed")?.revision;
     let mut client = EdgeServiceClient::new(channel);
-    eventually("the edge to run a change", DEADLINE, || {
+    promptly("the edge to run a change", DEADLINE, || {
         let request = cluster.authorised(ListEdgesRequest {});
         let listed = runtime.block_on(client.list_edges(request))?.into_inner();
         Ok(listed.edges.iter().any(|edge| edge.revision >= revision))

@@ -11,7 +11,7 @@ use std::{
 use anyhow::{bail, ensure};
 use futures::TryStreamExt as _;
 use serde_json::json;
-use tidegate_testkit::{TEST_TIMEOUT, eventually};
+use tidegate_testkit::{TEST_TIMEOUT, promptly};
 use tokio::{runtime::Runtime, time::MissedTickBehavior};
 use tonic::transport::Channel;
 
@@ -128,7 +128,7 @@ impl Benchmark for Run<'_> {
             .map_err(|_panic| anyhow::anyhow!("the load panicked"))??;
         let cpu_us = process::cpu_us(pid)? - before;
         let expected = revision + deployed.transpose()?.map_or(0, u64::from);
-        eventually("the edge to activate the deployments", TEST_TIMEOUT, || {
+        promptly("the edge to activate the deployments", TEST_TIMEOUT, || {
             Ok(self.active_revision()? >= expected)
         })?;
         Ok(Measurement {

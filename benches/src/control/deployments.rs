@@ -4,7 +4,7 @@ use std::{fmt::Write as _, path::Path, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
-use tidegate_testkit::{eventually, http};
+use tidegate_testkit::{http, promptly};
 use tokio::runtime::Runtime;
 
 use super::{cluster::Cluster, definition::api_with};
@@ -79,7 +79,7 @@ pub(crate) fn measure(runtime: &Runtime, programs: &Path, count: usize) -> anyho
         let deployment = results.first().and_then(|one| one.deployment.as_ref());
         deployment.with_context(|| format!("version {version} was not deployed: {results:?}"))?;
         if version.is_multiple_of(SAMPLE_INTERVAL) {
-            eventually("the edge to run a deployment", DEADLINE, || {
+            promptly("the edge to run a deployment", DEADLINE, || {
                 Ok(http::get(edge, "/bench/0")?.text() == version.to_string())
             })?;
             for series in &mut processes {

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use tidegate_proto::admin::v1::{
     CreateApplicationRequest, application_service_client::ApplicationServiceClient,
 };
-use tidegate_testkit::{Traffic, eventually};
+use tidegate_testkit::{Traffic, promptly};
 use tokio::runtime::Runtime;
 
 use super::cluster::Cluster;
@@ -22,7 +22,7 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(60);
 /// Kills the leader repeatedly and publishes the write downtime.
 pub(crate) fn measure(runtime: &Runtime, kills: usize) -> anyhow::Result<()> {
     let cluster = Cluster::start(NODES, &["--edges", "1"])?;
-    let traffic = Traffic::start(cluster.system.edge(0)?, "/echo/");
+    let traffic = Traffic::with_pause(cluster.system.edge(0)?, "/echo/", Duration::ZERO);
     let mut gaps_ms = Vec::new();
     for kill in 0..kills {
         gaps_ms.push(kill_leader(runtime, &cluster, kill)?);
@@ -61,7 +61,7 @@ fn kill_leader(runtime: &Runtime, cluster: &Cluster, kill: usize) -> anyhow::Res
     let gap = started.elapsed();
 
     cluster.system.restart(&stopped)?;
-    eventually("the node to catch up", CATCH_UP_TIMEOUT, || {
+    promptly("the node to catch up", CATCH_UP_TIMEOUT, || {
         let status = runtime.block_on(cluster.status(&survivor))?;
         let mut members = status.members.iter();
         Ok(members.all(|member| member.reachable && member.lag == 0))

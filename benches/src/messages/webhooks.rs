@@ -15,8 +15,9 @@ use serde_json::json;
 use tidegate_testkit::{
     System,
     callback::{Callback, Reply},
-    eventually, http,
+    http,
     kafka::Listener,
+    promptly,
 };
 
 use super::{
@@ -147,7 +148,7 @@ impl Benchmark for Sender {
             )
             .map(|_| None)?,
         };
-        eventually("the backlog", TIMEOUT, || {
+        promptly("the backlog", TIMEOUT, || {
             Ok(counts[0].load(Relaxed) >= BACKLOG)
         })?;
         let (cpu_us, seconds) = (
@@ -180,7 +181,7 @@ fn many_subscriptions(system: &System) -> anyhow::Result<(f64, f64)> {
             .map(|count| count.load(Relaxed))
             .collect::<Vec<_>>()
     };
-    eventually("all subscriptions to deliver", TIMEOUT, || {
+    promptly("all subscriptions to deliver", TIMEOUT, || {
         Ok(!read().contains(&0))
     })?;
     let (first, cpu_before) = (read(), process::cpu_us(pid)?);

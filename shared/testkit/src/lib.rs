@@ -43,4 +43,4 @@ pub use test_run::once_per_run;
 pub use traffic::Traffic;
 pub use upstream::Upstream;
 pub use vault::Vault;
-pub use wait::{HANG_TIMEOUT, TEST_TIMEOUT, eventually, wait_for, within};
+pub use wait::{HANG_TIMEOUT, TEST_TIMEOUT, eventually, promptly, wait_for, within};

@@ -7,9 +7,13 @@ use std::{
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     thread,
+    time::Duration,
 };
 
 use crate::http::get;
+
+/// Pause between two requests, so that the traffic leaves the cores to the operation.
+const PAUSE: Duration = Duration::from_millis(10);
 
 /// Sends requests until it is finished or dropped, and counts the failures.
 #[derive(Debug)]
@@ -24,6 +28,12 @@ impl Traffic {
     /// Starts requesting `path` from `edge`.
     #[must_use]
     pub fn start(edge: SocketAddr, path: &'static str) -> Self {
+        Self::with_pause(edge, path, PAUSE)
+    }
+
+    /// As [`Traffic::start`], with another pause between requests.
+    #[must_use]
+    pub fn with_pause(edge: SocketAddr, path: &'static str, pause: Duration) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let (sent, failed) = (Arc::new(AtomicU64::new(0)), Arc::new(AtomicU64::new(0)));
         let (ends, sends, fails) = (Arc::clone(&stop), Arc::clone(&sent), Arc::clone(&failed));
@@ -33,6 +43,7 @@ impl Traffic {
                 if !get(edge, path).is_ok_and(|response| response.status == 200) {
                     fails.fetch_add(1, Ordering::Relaxed);
                 }
+                thread::sleep(pause);
             }
         });
         Self {

@@ -15,30 +15,45 @@ pub const TEST_TIMEOUT: Duration = Duration::from_secs(120);
 /// the hang.
 pub const HANG_TIMEOUT: Duration = Duration::from_secs(50);
 
-/// Polling interval.
+/// Shortest pause between two polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Longest pause between two polls.
+const POLL_INTERVAL_MAX: Duration = Duration::from_millis(400);
 
 /// Calls `poll` until it returns a value.
+///
+/// The pause grows with the time waited, unless a poll is cheap. Otherwise a poll that runs a command would keep a core busy.
 ///
 /// # Errors
 /// Fails with `what` and the last error once `deadline` has passed.
 pub fn wait_for<T>(
     what: &str,
     deadline: Duration,
+    poll: impl FnMut() -> anyhow::Result<Option<T>>,
+) -> anyhow::Result<T> {
+    poll_until(what, deadline, POLL_INTERVAL_MAX, poll)
+}
+
+fn poll_until<T>(
+    what: &str,
+    deadline: Duration,
+    pause_max: Duration,
     mut poll: impl FnMut() -> anyhow::Result<Option<T>>,
 ) -> anyhow::Result<T> {
-    let end = Instant::now() + deadline;
+    let start = Instant::now();
     let mut last = String::from("not yet");
     loop {
+        let poll_start = Instant::now();
         match poll() {
             Ok(Some(value)) => return Ok(value),
             Ok(None) => {}
             Err(error) => last = format!("{error:#}"),
         }
-        if Instant::now() > end {
+        if start.elapsed() > deadline {
             bail!("waited {deadline:?} for {what}: {last}");
         }
-        thread::sleep(POLL_INTERVAL);
+        let pause = (start.elapsed() / 2).min(poll_start.elapsed() * 8);
+        thread::sleep(pause.clamp(POLL_INTERVAL, pause_max));
     }
 }
 
@@ -52,6 +67,18 @@ pub fn eventually(
     mut holds: impl FnMut() -> anyhow::Result<bool>,
 ) -> anyhow::Result<()> {
     wait_for(what, deadline, || Ok(holds()?.then_some(())))
+}
+
+/// As [`eventually`], with only the shortest pause, for a caller that measures the time.
+///
+/// # Errors
+/// As [`wait_for`].
+pub fn promptly(
+    what: &str,
+    deadline: Duration,
+    mut holds: impl FnMut() -> anyhow::Result<bool>,
+) -> anyhow::Result<()> {
+    poll_until(what, deadline, POLL_INTERVAL, || Ok(holds()?.then_some(())))
 }
 
 /// Waits until `holds` is true, which must take no longer than `limit` on an idle machine.
@@ -68,7 +95,7 @@ pub fn within(
 ) -> anyhow::Result<()> {
     let mut disk = tempfile::tempfile()?;
     let mut polls = 0;
-    eventually(what, TEST_TIMEOUT, || {
+    promptly(what, TEST_TIMEOUT, || {
         polls += 1;
         disk.write_all(b"look")?;
         disk.sync_data()?;

@@ -50,6 +50,7 @@ impl Traffic {
             let mut statuses = Vec::new();
             while !stopped.load(Ordering::Relaxed) {
                 statuses.push(get(address, "/a", &[]).status);
+                thread::sleep(Duration::from_millis(2));
             }
             statuses
         });
