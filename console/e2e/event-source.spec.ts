@@ -3,18 +3,16 @@
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
 import { expect, test } from "./fixtures";
+import { freePorts } from "./programs.support";
 
 /** Starts Mosquitto on a free port. It saves its sessions when it stops. */
 async function broker(folder: string) {
   const home = execFileSync("sh", ["../tools/install.sh", "brokers"], { encoding: "utf8" }).trim();
-  const probe = createServer().listen(0, "127.0.0.1");
-  await once(probe, "listening");
-  const { port } = probe.address() as AddressInfo;
-  await once(probe.close(), "close");
+  const [port = 0] = await freePorts(1);
   const settings = `user root\npersistence true\nlistener ${port} 127.0.0.1\nallow_anonymous true\n`;
   await writeFile(join(folder, "mosquitto.conf"), settings);
   const start = async () => {

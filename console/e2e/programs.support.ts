@@ -1,9 +1,10 @@
 /** Real servers and clients of other projects, on loopback. */
 
 import { execFile, spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
+import { createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "@playwright/test";
@@ -26,12 +27,18 @@ function startServer(words: string[], cwd: string) {
   return { log: () => log, stop: () => child.kill("SIGKILL") };
 }
 
+/** Returns ports below the ranges of `tidegate dev` and of the kernel, so that they are still free when a server starts. */
 export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, "127.0.0.1"));
-  await Promise.all(servers.map((server) => once(server, "listening")));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), "close")));
-  return ports;
+  const ports = new Set<number>();
+  while (ports.size < count) {
+    const port = randomInt(10_000, 18_000);
+    const probe = createServer().listen(port, "127.0.0.1");
+    if (await once(probe, "listening").catch(() => false)) {
+      await once(probe.close(), "close");
+      ports.add(port);
+    }
+  }
+  return [...ports];
 }
 
 const CONSUMER = `

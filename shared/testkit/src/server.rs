@@ -2,7 +2,7 @@
 
 use std::{
     fs,
-    net::{Ipv4Addr, TcpListener, TcpStream},
+    net::{Ipv4Addr, TcpStream},
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
 };
@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 use tempfile::TempDir;
 
-use crate::{TEST_TIMEOUT, eventually};
+use crate::{TEST_TIMEOUT, eventually, free_port};
 
 const ENTRIES: &str = "\
 dn: dc=example,dc=org
@@ -113,9 +113,7 @@ impl Server {
     /// Fails if it does not listen on that port in time.
     pub fn start(make: impl FnOnce(u16, &Path) -> anyhow::Result<Command>) -> anyhow::Result<Self> {
         let directory = tempfile::tempdir()?;
-        let free = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-        let port = free.local_addr()?.port();
-        drop(free);
+        let port = free_port()?;
         let mut command = make(port, directory.path())?;
         let child = command
             .stdout(Stdio::null())

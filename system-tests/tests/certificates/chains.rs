@@ -4,7 +4,7 @@ use std::{fs, process::Command};
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use serde_json::json;
-use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually, free_port};
 
 use super::{
     authority::output,
@@ -12,7 +12,7 @@ use super::{
     uploaded::upload,
 };
 use crate::{
-    cluster::extra_node::{ExtraNode, free_port, restore},
+    cluster::extra_node::{ExtraNode, restore},
     definitions::{TIDEGATE, keyless},
     edges::fixtures::{bundle, finding},
 };

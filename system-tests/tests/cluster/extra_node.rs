@@ -3,28 +3,19 @@
 use std::{
     ffi::OsStr,
     fs,
-    net::{SocketAddr, TcpListener},
+    net::SocketAddr,
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
 };
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{CommandOutput, System};
+use tidegate_testkit::{CommandOutput, System, free_port};
 
 use crate::definitions::TIDEGATE;
 
 pub(crate) fn control() -> PathBuf {
     Path::new(&*TIDEGATE).with_file_name("tidegate-control")
-}
-
-/// Returns a free port below the ranges of `tidegate dev` and of the kernel, so that it is still free when the node starts.
-pub(crate) fn free_port() -> anyhow::Result<u16> {
-    let port = || rand::random_range(10_000..18_000_u16);
-    let free = (0..100)
-        .map(|_| port())
-        .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok());
-    free.context("no free port")
 }
 
 /// A node in addition to those that `tidegate dev` runs.

@@ -4,11 +4,11 @@ use std::{fs, os::unix::fs::PermissionsExt as _, path::Path, process::Command};
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
+use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, free_port, http};
 use tidegate_view::FileSigner;
 
 use crate::{
-    cluster::extra_node::{ExtraNode, control, free_port, restore},
+    cluster::extra_node::{ExtraNode, control, restore},
     definitions::{TIDEGATE, keyless, without_health},
 };
 

@@ -4,9 +4,9 @@ use std::{fs, process::Command};
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
+use tidegate_testkit::{System, TEST_TIMEOUT, eventually, free_port};
 
-use super::extra_node::{ExtraNode, free_port};
+use super::extra_node::ExtraNode;
 use crate::{
     definitions::TIDEGATE,
     edges::fixtures::{bundle, listed},

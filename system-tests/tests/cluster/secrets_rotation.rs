@@ -12,10 +12,10 @@ use serde_json::json;
 use tidegate_testkit::{
     System, TEST_TIMEOUT, Traffic, Upstream,
     callback::{Callback, Reply},
-    eventually, http,
+    eventually, free_port, http,
 };
 
-use super::extra_node::{self, ExtraNode, control, free_port};
+use super::extra_node::{self, ExtraNode, control};
 use crate::definitions::{TIDEGATE, keyed, keyless_with};
 
 const SESSION_ID: &str = "mcp-session-id";

@@ -3,16 +3,14 @@
 use std::{fs, process::Command, time::Duration};
 
 use crate::{
-    cluster::{
-        extra_node::{ExtraNode, free_port},
-        secrets_rotation::subscribe,
-    },
+    cluster::{extra_node::ExtraNode, secrets_rotation::subscribe},
     definitions::{TIDEGATE, keyed, keyless},
 };
 
 use serde_json::Value;
 use tidegate_testkit::{
-    EdgeAddresses, System, TEST_TIMEOUT, Traffic, Upstream, eventually, http, wait_for, within,
+    EdgeAddresses, System, TEST_TIMEOUT, Traffic, Upstream, eventually, free_port, http, wait_for,
+    within,
 };
 
 /// Creates an edge token with extra settings, and returns the path of its bundle.

@@ -1,9 +1,9 @@
 //! What cannot be rolled out, and what a rollout blocks or does not survive.
 
-use tidegate_testkit::{TEST_TIMEOUT, eventually};
+use tidegate_testkit::{TEST_TIMEOUT, eventually, free_port};
 
 use super::fixture::{Fleet, shop};
-use crate::cluster::extra_node::{ExtraNode, free_port, restore};
+use crate::cluster::extra_node::{ExtraNode, restore};
 
 const WAVES: &str = "--waves 100% --soak 1h";
 
