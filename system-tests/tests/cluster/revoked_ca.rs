@@ -9,7 +9,7 @@ use tidegate_testkit::{System, TEST_TIMEOUT, eventually, free_port};
 use super::extra_node::ExtraNode;
 use crate::{
     definitions::TIDEGATE,
-    edges::fixtures::{bundle, listed},
+    edges::fixtures::{bundle, listed, relay_url},
 };
 
 fn read(system: &System, name: &str) -> anyhow::Result<String> {
@@ -36,7 +36,7 @@ fn edges_and_logins_reject_a_server_with_the_revoked_ca() -> anyhow::Result<()> 
     let system = System::start(&TIDEGATE, &["--edges", "0", "--no-sample"])?;
     let grant = bundle(&system, "relay", &["--relays"])?;
     let relay = system.add_edge("relay", &grant, &["--relay", "127.0.0.1:0"])?;
-    let via = format!("https://{}", relay.of("relay")?);
+    let via = relay_url(&relay)?;
     system.add_edge("leaf", &bundle(&system, "leaf", &[])?, &["--via", &via])?;
     eventually("the edge to follow the relay", TEST_TIMEOUT, || {
         Ok(listed(&system, "leaf")?["relay"] == "relay")

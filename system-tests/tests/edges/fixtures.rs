@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 use anyhow::Context as _;
 use serde_json::Value;
-use tidegate_testkit::{System, TEST_TIMEOUT, eventually};
+use tidegate_testkit::{EdgeAddresses, System, TEST_TIMEOUT, eventually, http};
 
 /// The endpoint of APIs that never call it.
 pub(super) const UNUSED: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::LOCALHOST), 9);
@@ -48,6 +48,15 @@ pub(crate) fn join(system: &System, name: &str, settings: &[&str]) -> anyhow::Re
         Ok(listed(system, name)?["connected"] == true)
     })?;
     edge.of("http")
+}
+
+/// Waits until a relay has its connection, and returns its URL. An edge that comes earlier uses a node, and fails back only
+/// after minutes.
+pub(crate) fn relay_url(relay: &EdgeAddresses) -> anyhow::Result<String> {
+    eventually("the relay to connect", TEST_TIMEOUT, || {
+        Ok(http::get(relay.of("technical")?, "/_node")?.json()?["connected"] == true)
+    })?;
+    Ok(format!("https://{}", relay.of("relay")?))
 }
 
 /// The entry of an edge in `tidegate edges`.

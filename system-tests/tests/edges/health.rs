@@ -11,7 +11,7 @@ use rustls::{ServerConfig, ServerConnection, crypto::aws_lc_rs, pki_types::Priva
 use serde_json::Value;
 use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
-use super::fixtures::{REJECTED_STEP, UNUSED, bundle, join, listed, mock};
+use super::fixtures::{REJECTED_STEP, UNUSED, bundle, join, listed, mock, relay_url};
 use crate::{
     definitions::{TIDEGATE, keyless, keyless_with},
     operations::monitoring::metrics_of_node,
@@ -169,7 +169,7 @@ fn every_node_names_each_broken_api_with_its_region_and_cause() -> anyhow::Resul
             "--kafka-plain=127.0.0.1:0",
         ],
     )?;
-    let via = format!("https://{}", relay.of("relay")?);
+    let via = relay_url(&relay)?;
     let edge = join(
         &system,
         "fra",

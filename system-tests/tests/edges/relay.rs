@@ -2,6 +2,7 @@
 
 use std::{fs, process::Command, time::Duration};
 
+use super::fixtures::relay_url;
 use crate::{
     cluster::{extra_node::ExtraNode, secrets_rotation::subscribe},
     definitions::{TIDEGATE, keyed, keyless},
@@ -21,22 +22,13 @@ fn bundle(system: &System, name: &str, settings: &[&str]) -> anyhow::Result<Stri
     Ok(file)
 }
 
-/// Starts a relay and waits for its connection. An edge that comes earlier uses a node, and fails back only after minutes.
-fn add_relay(system: &System, bundle: &str) -> anyhow::Result<EdgeAddresses> {
-    let relay = system.add_edge("relay", bundle, &["--relay", "127.0.0.1:0"])?;
-    eventually("the relay to connect", TEST_TIMEOUT, || {
-        Ok(node(&relay)?["connected"] == true)
-    })?;
-    Ok(relay)
-}
-
 /// Starts a system with no edges of its own, a relay, and an edge behind the relay.
 fn relayed() -> anyhow::Result<(System, EdgeAddresses, EdgeAddresses)> {
     let system = System::start(&TIDEGATE, &["--edges", "0", "--no-sample"])?;
     let grant = bundle(&system, "relay.join", &["--relays"])?;
-    let relay = add_relay(&system, &grant)?;
+    let relay = system.add_edge("relay", &grant, &["--relay", "127.0.0.1:0"])?;
     let grant = bundle(&system, "leaf.join", &[])?;
-    let via = format!("https://{}", relay.of("relay")?);
+    let via = relay_url(&relay)?;
     let leaf = system.add_edge("leaf", &grant, &["--via", &via])?;
     eventually("the edge to follow through the relay", TEST_TIMEOUT, || {
         Ok(listed(&system, "leaf")?["relay"] == "relay")
@@ -208,8 +200,8 @@ fn an_edge_that_reaches_only_its_relay_is_counted_and_named_when_that_is_gone() 
         "token create --kind edge --relays --uses 2 --control https://{address} --write edges.join"
     );
     wait_for("the node", TEST_TIMEOUT, || run(&create).map(Some))?;
-    let relay = add_relay(&system, &grant)?;
-    let via = ["--via", &format!("https://{}", relay.of("relay")?)];
+    let relay = system.add_edge("relay", &grant, &["--relay", "127.0.0.1:0"])?;
+    let via = ["--via", &relay_url(&relay)?];
     system.add_edge("leaf", &grant, &via)?;
     eventually("the edge to join", TEST_TIMEOUT, || {
         Ok(run("edges")?[0]["relay"] == "relay")

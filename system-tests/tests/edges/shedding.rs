@@ -2,7 +2,7 @@
 
 use tidegate_testkit::{System, TEST_TIMEOUT, eventually, http, wait_for};
 
-use super::fixtures::{bundle, finding, listed, mock, shop};
+use super::fixtures::{bundle, finding, listed, mock, relay_url, shop};
 use crate::definitions::TIDEGATE;
 
 #[test]
@@ -10,7 +10,7 @@ fn shedding_behind_a_relay_is_a_finding_a_metric_and_a_log_line() -> anyhow::Res
     let system = System::start(&TIDEGATE, &["--no-sample", "--edges", "0"])?;
     let grant = bundle(&system, "relay", &["--relays"])?;
     let relay = system.add_edge("relay", &grant, &["--relay", "127.0.0.1:0"])?;
-    let via = format!("https://{}", relay.of("relay")?);
+    let via = relay_url(&relay)?;
     let settings = ["--via", &via, "--memory-budget-mib", "16"];
     let edge = system.add_edge("fra", &bundle(&system, "fra", &[])?, &settings)?;
     eventually("the edge to follow the relay", TEST_TIMEOUT, || {
