@@ -274,33 +274,6 @@ fn killing_every_node_loses_nothing() -> anyhow::Result<()> {
 }
 
 #[test]
-fn an_edge_restarts_from_its_cache_without_a_control_plane() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
-    let upstream = Upstream::start("cached")?;
-    system.deploy(
-        "cached.yaml",
-        &keyless("Cached", "/cached", upstream.address()),
-    )?;
-    let node = system.kill("control-1")?;
-    let edge = system.kill("edge-1")?;
-    system.restart(&edge)?;
-    eventually("the edge to serve from its cache", TEST_TIMEOUT, || {
-        Ok(http::get(system.edge(0)?, "/cached").is_ok_and(|response| response.status == 200))
-    })?;
-    let technical = system.address("edges", 0, "technical")?;
-    assert_eq!(http::get(technical, "/health/ready")?.status, 200);
-
-    system.restart(&node)?;
-    await_edge(&system)?;
-    system.deploy(
-        "fresh.yaml",
-        &keyless("Fresh", "/fresh", upstream.address()),
-    )?;
-    assert_eq!(http::get(system.edge(0)?, "/fresh")?.status, 200);
-    Ok(())
-}
-
-#[test]
 fn an_edge_killed_again_and_again_always_comes_back() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("again")?;

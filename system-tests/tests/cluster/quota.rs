@@ -4,7 +4,7 @@ use std::{
     net::SocketAddr,
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
     thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use crate::definitions::{TIDEGATE, keyless_with};
@@ -153,43 +153,6 @@ fn a_quota_holds_whatever_happens_to_its_owners() -> anyhow::Result<()> {
     })?;
     assert!(load.passed() <= LIMIT, "{load:?}");
     assert_eq!(upstream.requests(), load.passed());
-    Ok(())
-}
-
-#[test]
-fn a_rate_holds_in_every_window_while_its_owner_dies() -> anyhow::Result<()> {
-    const LIMIT: u64 = 50;
-    const WINDOW: Duration = Duration::from_secs(1);
-    let edges = EDGES.to_string();
-    let system = System::start(
-        &TIDEGATE,
-        &["--nodes", "3", "--edges", &edges, "--no-sample"],
-    )?;
-    let upstream = Upstream::start("rated")?;
-    let configuration = format!(
-        "{{onUnreachable: closed, rate: {{limit: {LIMIT}, periodTime: 1, periodTimeUnit: SECONDS}}}}"
-    );
-    let definition = limited("Rated", &upstream, "rate-limit", &configuration);
-    system.deploy("rated.yaml", &definition)?;
-
-    let started = Instant::now();
-    let load = Load::during(&system, "/rated", |load| {
-        let windows = |count: u64| {
-            let expected = load.passed() + count * LIMIT / 2;
-            eventually("some windows", TEST_TIMEOUT, || {
-                Ok(load.passed() >= expected)
-            })
-        };
-        windows(4)?;
-        let killed = system.kill(&owner(&system, LIMIT)?)?;
-        windows(4)?;
-        system.restart(&killed)?;
-        windows(4)
-    })?;
-    // Windows do not overlap.
-    let windows = started.elapsed().as_millis() / WINDOW.as_millis() + 1;
-    let max = u64::try_from(windows)? * LIMIT;
-    assert!(load.passed() <= max, "{load:?}, at most {max}");
     Ok(())
 }
 

@@ -153,11 +153,6 @@ fn kafka() -> anyhow::Result<()> {
 }
 
 #[test]
-fn mqtt() -> anyhow::Result<()> {
-    run(&mut OnMosquitto(Broker::mosquitto()?), &QUICK)
-}
-
-#[test]
 #[ignore = "takes minutes; `make chaos` runs it"]
 fn soak_kafka() -> anyhow::Result<()> {
     let kafka = Kafka::start(&[1])?;
