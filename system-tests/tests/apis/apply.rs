@@ -112,8 +112,15 @@ spec:
 }
 
 #[test]
-fn all_formats_are_served_and_round_trip() -> anyhow::Result<()> {
+fn applied_definitions_reach_an_edge() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample"])?;
+    all_formats_are_served_and_round_trip(&system)?;
+    a_batch_is_stored_whole_or_not_at_all(&system)?;
+    unknown_things_are_kept_reported_and_never_deployed_blindly(&system)?;
+    history_lists_rejecting_edges(&system)
+}
+
+fn all_formats_are_served_and_round_trip(system: &System) -> anyhow::Result<()> {
     let upstream = Upstream::start("spelled")?;
     let address = upstream.address();
     for (name, path, text) in [
@@ -149,8 +156,21 @@ fn all_formats_are_served_and_round_trip() -> anyhow::Result<()> {
 }
 
 #[test]
-fn a_directory_of_the_kubernetes_operator_is_applied_as_it_is() -> anyhow::Result<()> {
+fn drafts_are_checked_stored_and_edited() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--edges", "0", "--no-sample"])?;
+    rejects_hostile_documents(&system)?;
+    violations_report_path_value_and_expectation(&system)?;
+    paths_are_unique_in_the_environment(&system)?;
+    a_directory_of_the_kubernetes_operator_is_applied_as_it_is(&system)?;
+    an_openapi_document_becomes_an_api_once(&system)?;
+    the_second_of_two_editors_gets_a_conflict(&system)?;
+    a_definition_is_changed_in_an_editor_and_no_text_is_lost(&system)?;
+    dry_run_stores_nothing(&system)
+}
+
+fn a_directory_of_the_kubernetes_operator_is_applied_as_it_is(
+    system: &System,
+) -> anyhow::Result<()> {
     let address = std::net::SocketAddr::from(([127, 0, 0, 1], 1));
     let api = manifest(address).replace("KeyLess", "Partners");
     let object = |kind: &str, name: &str, spec: Value| {
@@ -195,9 +215,7 @@ fn a_directory_of_the_kubernetes_operator_is_applied_as_it_is() -> anyhow::Resul
     Ok(())
 }
 
-#[test]
-fn an_openapi_document_becomes_an_api_once() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--edges", "0", "--no-sample"])?;
+fn an_openapi_document_becomes_an_api_once(system: &System) -> anyhow::Result<()> {
     let document = json!({
         "openapi": "3.1.0", "info": {"title": "Pets", "version": "2"}, "servers": [{"url": "/v2"}],
         "paths": {"/pets/{id}": {"get": {"responses": {"200": {"description": "One"}}}}},
@@ -228,9 +246,7 @@ fn an_openapi_document_becomes_an_api_once() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn violations_report_path_value_and_expectation() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn violations_report_path_value_and_expectation(system: &System) -> anyhow::Result<()> {
     let broken = "apiVersion: tidegate/v1
 kind: Api
 metadata:
@@ -299,9 +315,7 @@ spec:
     Ok(())
 }
 
-#[test]
-fn a_batch_is_stored_whole_or_not_at_all() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn a_batch_is_stored_whole_or_not_at_all(system: &System) -> anyhow::Result<()> {
     let upstream = Upstream::start("batch")?;
     let good = keyless("Good", "/good", upstream.address());
     let bad = keyless("Bad", "/bad", upstream.address()).replace("type: proxy", "type: proxxy");
@@ -315,9 +329,7 @@ fn a_batch_is_stored_whole_or_not_at_all() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn paths_are_unique_in_the_environment() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn paths_are_unique_in_the_environment(system: &System) -> anyhow::Result<()> {
     let upstream = Upstream::start("conflict")?;
     let file = system.write("one.yaml", &keyless("One", "/a/b", upstream.address()))?;
     system.ok(&["apply", "-f", &file])?;
@@ -334,9 +346,7 @@ fn paths_are_unique_in_the_environment() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn rejects_hostile_documents() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn rejects_hostile_documents(system: &System) -> anyhow::Result<()> {
     let deep = format!("{}1{}", "[".repeat(5_000), "]".repeat(5_000));
     let laughs = (0..12).fold(String::from("a0: &a0 [lol, lol]\n"), |text, level| {
         let list = format!("[*a{level}, *a{level}, *a{level}, *a{level}, *a{level}, *a{level}]");
@@ -370,9 +380,9 @@ fn rejects_hostile_documents() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn unknown_things_are_kept_reported_and_never_deployed_blindly() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn unknown_things_are_kept_reported_and_never_deployed_blindly(
+    system: &System,
+) -> anyhow::Result<()> {
     let upstream = Upstream::start("unknown")?;
     let flow = "  madeUpField:
     nested: [1, 2]
@@ -414,9 +424,7 @@ fn unknown_things_are_kept_reported_and_never_deployed_blindly() -> anyhow::Resu
     Ok(())
 }
 
-#[test]
-fn history_lists_rejecting_edges() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn history_lists_rejecting_edges(system: &System) -> anyhow::Result<()> {
     let upstream = Upstream::start("proxied")?;
     // Only edges know whether they have a system proxy.
     let proxied = "          sharedConfigurationOverride:
@@ -433,26 +441,24 @@ fn history_lists_rejecting_edges() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn the_second_of_two_editors_gets_a_conflict() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn the_second_of_two_editors_gets_a_conflict(system: &System) -> anyhow::Result<()> {
     let upstream = Upstream::start("edited")?;
     let file = system.write(
         "api.yaml",
-        &keyless("Edited", "/edited", upstream.address()),
+        &keyless("Contested", "/contested", upstream.address()),
     )?;
     system.ok(&["apply", "-f", &file])?;
     // Both export the same version; the export carries its etag.
-    let exported = system.ok(&["export", "Edited"])?;
-    let first = system.write("first.yaml", &exported.replace("/edited", "/first"))?;
-    let second = system.write("second.yaml", &exported.replace("/edited", "/second"))?;
+    let exported = system.ok(&["export", "Contested"])?;
+    let first = system.write("first.yaml", &exported.replace("/contested", "/first"))?;
+    let second = system.write("second.yaml", &exported.replace("/contested", "/second"))?;
     system.ok(&["apply", "-f", &first])?;
     let output_text = system.fails(&["apply", "-f", &second])?;
     assert!(
         output_text.contains("stored etag") && output_text.contains("your etag"),
         "{output_text}"
     );
-    let now = system.ok(&["export", "Edited"])?;
+    let now = system.ok(&["export", "Contested"])?;
     assert!(
         now.contains("/first") && !now.contains("/second"),
         "an update was lost: {now}"
@@ -460,9 +466,7 @@ fn the_second_of_two_editors_gets_a_conflict() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn a_definition_is_changed_in_an_editor_and_no_text_is_lost() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--edges", "0", "--no-sample"])?;
+fn a_definition_is_changed_in_an_editor_and_no_text_is_lost(system: &System) -> anyhow::Result<()> {
     let address = std::net::SocketAddr::from(([127, 0, 0, 1], 1));
     let file = system.write("api.yaml", &keyless("Edited", "/edited", address))?;
     system.ok(&["apply", "-f", &file])?;
@@ -492,9 +496,7 @@ fn a_definition_is_changed_in_an_editor_and_no_text_is_lost() -> anyhow::Result<
     Ok(())
 }
 
-#[test]
-fn dry_run_stores_nothing() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn dry_run_stores_nothing(system: &System) -> anyhow::Result<()> {
     let upstream = Upstream::start("dry")?;
     let file = system.write("dry.yaml", &keyless("Dry", "/dry", upstream.address()))?;
     let output_text = system.ok(&["apply", "-f", &file, "--dry-run"])?;

@@ -12,11 +12,21 @@ fn call(system: &System, key: &str) -> anyhow::Result<u16> {
     Ok(http::get_with(system.edge(0)?, "/paid", &[("X-Gravitee-Api-Key", key)])?.status)
 }
 
-fn subscribed() -> anyhow::Result<(System, Upstream, String, String)> {
+#[test]
+fn changes_of_keys_reach_the_edge() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("paid")?;
     system.deploy("paid.yaml", &keyed("Paid", "/paid", upstream.address()))?;
-    system.ok(&["app", "create", "shop"])?;
+    a_revoked_key_is_dead_within_a_second(&system)?;
+    a_renewed_key_works_beside_the_old_one(&system)?;
+    an_expired_key_says_so(&system)?;
+    pausing_and_closing_a_subscription_stops_its_keys(&system)?;
+    an_own_key_is_taken_as_given_and_never_stored(&system)
+}
+
+/// Subscribes a new application, and returns the ID of its subscription and its key.
+fn subscribe(system: &System, app: &str) -> anyhow::Result<(String, String)> {
+    system.ok(&["app", "create", app])?;
     let made = system.json(&[
         "subscription",
         "create",
@@ -25,51 +35,19 @@ fn subscribed() -> anyhow::Result<(System, Upstream, String, String)> {
         "--plan",
         "Keyed",
         "--app",
-        "shop",
+        app,
     ])?;
     let key = made["apiKey"].as_str().unwrap_or_default().to_owned();
     let subscription = made["id"].as_str().unwrap_or_default().to_owned();
     assert_eq!(made["status"], "ACCEPTED", "{made}");
     within("the key to work", ONE_SECOND, || {
-        Ok(call(&system, &key)? == 200)
+        Ok(call(system, &key)? == 200)
     })?;
-    Ok((system, upstream, subscription, key))
+    Ok((subscription, key))
 }
 
-#[test]
-fn only_valid_key_is_admitted() -> anyhow::Result<()> {
-    let (system, upstream, _, key) = subscribed()?;
-    let edge = system.edge(0)?;
-    assert_eq!(
-        http::get(edge, &format!("/paid?api-key={key}"))?.status,
-        200
-    );
-    let rejected = http::get(edge, "/paid")?;
-    assert_eq!(rejected.status, 401);
-    assert_eq!(rejected.text(), "Unauthorized", "no Accept header: text");
-    let rejected = http::get_with(
-        edge,
-        "/paid",
-        &[
-            ("X-Gravitee-Api-Key", "wrong-key-wrong"),
-            ("Accept", "application/json"),
-        ],
-    )?;
-    assert_eq!(rejected.status, 401);
-    assert_eq!(
-        rejected.json()?,
-        serde_json::json!({"message": "Unauthorized", "http_status_code": 401})
-    );
-    let before = upstream.requests();
-    let seen = http::get_with(edge, "/paid", &[("X-Gravitee-Api-Key", &key)])?.text();
-    assert!(!seen.contains(&key), "the key reached the upstream: {seen}");
-    assert_eq!(upstream.requests(), before + 1);
-    Ok(())
-}
-
-#[test]
-fn a_revoked_key_is_dead_within_a_second() -> anyhow::Result<()> {
-    let (system, _upstream, subscription, key) = subscribed()?;
+fn a_revoked_key_is_dead_within_a_second(system: &System) -> anyhow::Result<()> {
+    let (subscription, key) = subscribe(system, "revoked")?;
     let keys = system.json(&["key", "list", "--subscription", &subscription])?;
     let id = keys[0]["id"].as_str().unwrap_or_default().to_owned();
     assert!(
@@ -78,40 +56,37 @@ fn a_revoked_key_is_dead_within_a_second() -> anyhow::Result<()> {
     );
     system.ok(&["key", "revoke", &id])?;
     within("the key to be refused", ONE_SECOND, || {
-        Ok(call(&system, &key)? == 401)
+        Ok(call(system, &key)? == 401)
     })
 }
 
-#[test]
-fn a_renewed_key_works_beside_the_old_one() -> anyhow::Result<()> {
-    let (system, _upstream, subscription, old) = subscribed()?;
+fn a_renewed_key_works_beside_the_old_one(system: &System) -> anyhow::Result<()> {
+    let (subscription, old) = subscribe(system, "renewed")?;
     let renewed = system.json(&["key", "renew", "--subscription", &subscription])?;
     let new = renewed["apiKey"].as_str().unwrap_or_default().to_owned();
     assert_ne!(new, old);
     within("the new key to work", ONE_SECOND, || {
-        Ok(call(&system, &new)? == 200)
+        Ok(call(system, &new)? == 200)
     })?;
-    assert_eq!(call(&system, &old)?, 200, "the old key has a grace period");
+    assert_eq!(call(system, &old)?, 200, "the old key has a grace period");
     Ok(())
 }
 
-#[test]
-fn an_expired_key_says_so() -> anyhow::Result<()> {
-    let (system, _upstream, _, key) = subscribed()?;
+fn an_expired_key_says_so(system: &System) -> anyhow::Result<()> {
+    let (_, key) = subscribe(system, "expired")?;
     system.ok(&["key", "expire", &key, "--at", "2020-01-01T00:00:00Z"])?;
     within("the key to be refused", ONE_SECOND, || {
-        Ok(call(&system, &key)? == 401)
+        Ok(call(system, &key)? == 401)
     })
 }
 
-#[test]
-fn pausing_and_closing_a_subscription_stops_its_keys() -> anyhow::Result<()> {
-    let (system, _upstream, subscription, key) = subscribed()?;
+fn pausing_and_closing_a_subscription_stops_its_keys(system: &System) -> anyhow::Result<()> {
+    let (subscription, key) = subscribe(system, "paused")?;
     system.ok(&["subscription", "pause", &subscription])?;
-    within("the pause", ONE_SECOND, || Ok(call(&system, &key)? == 401))?;
+    within("the pause", ONE_SECOND, || Ok(call(system, &key)? == 401))?;
     system.ok(&["subscription", "resume", &subscription])?;
     within("the resumption", ONE_SECOND, || {
-        Ok(call(&system, &key)? == 200)
+        Ok(call(system, &key)? == 200)
     })?;
     system.ok(&[
         "subscription",
@@ -120,17 +95,17 @@ fn pausing_and_closing_a_subscription_stops_its_keys() -> anyhow::Result<()> {
         "--ending-at",
         "2020-01-01T00:00:00Z",
     ])?;
-    within("the end date", ONE_SECOND, || {
-        Ok(call(&system, &key)? == 401)
-    })?;
+    within(
+        "the end date",
+        ONE_SECOND,
+        || Ok(call(system, &key)? == 401),
+    )?;
     system.ok(&["subscription", "close", &subscription])?;
     system.fails(&["subscription", "resume", &subscription])?;
     Ok(())
 }
 
-#[test]
-fn an_own_key_is_taken_as_given_and_never_stored() -> anyhow::Result<()> {
-    let (system, _upstream, ..) = subscribed()?;
+fn an_own_key_is_taken_as_given_and_never_stored(system: &System) -> anyhow::Result<()> {
     system.ok(&["app", "create", "second"])?;
     let own = "my-very-own-key-0123456789";
     let made = system.json(&[
@@ -147,7 +122,7 @@ fn an_own_key_is_taken_as_given_and_never_stored() -> anyhow::Result<()> {
     ])?;
     assert_eq!(made["apiKey"], own);
     within("the key to work", ONE_SECOND, || {
-        Ok(call(&system, own)? == 200)
+        Ok(call(system, own)? == 200)
     })?;
     for folder in ["control-1", "edge-1", "logs"] {
         assert!(

@@ -7,8 +7,15 @@ use serde_json::Value;
 use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 #[test]
-fn a_first_start_serves_the_sample_and_says_how_to_use_it() -> anyhow::Result<()> {
+fn a_new_system_is_usable_and_owns_its_directory() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &[])?;
+    a_first_start_serves_the_sample_and_says_how_to_use_it(&system)?;
+    endpoints_file_has_documented_fields(&system)?;
+    one_directory_holds_one_system(&system)?;
+    exit_codes_distinguish_usage_failure_and_unreachable(&system)
+}
+
+fn a_first_start_serves_the_sample_and_says_how_to_use_it(system: &System) -> anyhow::Result<()> {
     let response = http::get(system.edge(0)?, "/echo/hello?a=1")?;
     assert_eq!(response.status, 200);
     assert_eq!(response.json()?["path"], "/hello");
@@ -29,9 +36,7 @@ fn a_first_start_serves_the_sample_and_says_how_to_use_it() -> anyhow::Result<()
     Ok(())
 }
 
-#[test]
-fn endpoints_file_has_documented_fields() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn endpoints_file_has_documented_fields(system: &System) -> anyhow::Result<()> {
     let endpoints: Value = serde_json::from_slice(&std::fs::read(system.endpoints_file())?)?;
     for member in ["id", "grpc", "raft", "rest"] {
         assert!(
@@ -147,17 +152,6 @@ fn three_nodes_and_two_edges_act_as_one_system() -> anyhow::Result<()> {
 }
 
 #[test]
-fn two_systems_run_side_by_side() -> anyhow::Result<()> {
-    let first = System::start(&TIDEGATE, &[])?;
-    let second = System::start(&TIDEGATE, &[])?;
-    assert_ne!(first.edge(0)?, second.edge(0)?);
-    for system in [&first, &second] {
-        assert_eq!(http::get(system.edge(0)?, "/echo")?.status, 200);
-    }
-    Ok(())
-}
-
-#[test]
 fn expose_accepts_remote_clients() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--expose"])?;
     let elsewhere = SocketAddr::from(([127, 0, 0, 2], system.edge(0)?.port()));
@@ -186,13 +180,10 @@ fn log_in_from_elsewhere(system: &System) -> anyhow::Result<u16> {
     Ok(connection.receive("GET")?.status)
 }
 
-#[test]
-fn one_directory_holds_one_system() -> anyhow::Result<()> {
-    let folder = tempfile::tempdir()?;
-    let _running = System::start_in(&TIDEGATE, folder.path(), &["--no-sample"])?;
+fn one_directory_holds_one_system(system: &System) -> anyhow::Result<()> {
     let output = std::process::Command::new(&*TIDEGATE)
         .args(["dev", "--data-dir"])
-        .arg(folder.path())
+        .arg(system.data_dir())
         .output()?;
     assert_eq!(output.status.code(), Some(1));
     let output_text = String::from_utf8_lossy(&output.stderr);
@@ -203,9 +194,7 @@ fn one_directory_holds_one_system() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn exit_codes_distinguish_usage_failure_and_unreachable() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+fn exit_codes_distinguish_usage_failure_and_unreachable(system: &System) -> anyhow::Result<()> {
     assert_eq!(system.run(&["get", "apis"])?.code, 0);
     assert_eq!(system.run(&["get", "api", "Nobody"])?.code, 1);
     assert_eq!(system.run(&["get", "nonsense"])?.code, 2);

@@ -50,8 +50,17 @@ fn node(edge: &EdgeAddresses) -> anyhow::Result<Value> {
 }
 
 #[test]
-fn an_edge_behind_a_relay_is_as_good_as_any() -> anyhow::Result<()> {
+fn an_edge_is_served_through_a_relay_until_it_is_revoked() -> anyhow::Result<()> {
     let (system, relay, leaf) = relayed()?;
+    an_edge_behind_a_relay_is_as_good_as_any(&system, &relay, &leaf)?;
+    a_revoked_edge_behind_a_relay_is_cut_off_within_a_second(&system, &leaf)
+}
+
+fn an_edge_behind_a_relay_is_as_good_as_any(
+    system: &System,
+    relay: &EdgeAddresses,
+    leaf: &EdgeAddresses,
+) -> anyhow::Result<()> {
     let upstream = Upstream::start("paid")?;
     // Waits for all edges that must serve the API, including those behind relays.
     system.deploy("paid.yaml", &keyed("Paid", "/paid", upstream.address()))?;
@@ -76,7 +85,7 @@ fn an_edge_behind_a_relay_is_as_good_as_any() -> anyhow::Result<()> {
         anyhow::Ok(response?.status == 200)
     };
     eventually("the key to work", TEST_TIMEOUT, || {
-        Ok(with_key(&relay)? && with_key(&leaf)?)
+        Ok(with_key(relay)? && with_key(leaf)?)
     })?;
 
     // Queries are routed through the relay.
@@ -94,7 +103,7 @@ fn an_edge_behind_a_relay_is_as_good_as_any() -> anyhow::Result<()> {
     let file = system.write("proxied.yaml", &definition)?;
     system.fails(&["apply", "-f", &file, "--deploy", "--wait"])?;
     eventually("the rejection to be listed", TEST_TIMEOUT, || {
-        Ok(listed(&system, "leaf")?["lastRefusal"].is_string())
+        Ok(listed(system, "leaf")?["lastRefusal"].is_string())
     })?;
     Ok(())
 }
@@ -116,13 +125,14 @@ fn an_edge_behind_a_relay_gets_rotated_keys() -> anyhow::Result<()> {
     Ok(())
 }
 
-#[test]
-fn a_revoked_edge_behind_a_relay_is_cut_off_within_a_second() -> anyhow::Result<()> {
-    let (system, _relay, leaf) = relayed()?;
-    assert_eq!(node(&leaf)?["connected"], true);
+fn a_revoked_edge_behind_a_relay_is_cut_off_within_a_second(
+    system: &System,
+    leaf: &EdgeAddresses,
+) -> anyhow::Result<()> {
+    assert_eq!(node(leaf)?["connected"], true);
     system.ok(&["edges", "revoke", "leaf"])?;
     within("its stream to be cut", Duration::from_secs(1), || {
-        Ok(node(&leaf)?["connected"] == false)
+        Ok(node(leaf)?["connected"] == false)
     })
 }
 
