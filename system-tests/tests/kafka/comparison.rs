@@ -83,6 +83,16 @@ fn clients_behave_the_same_through_gateway() -> anyhow::Result<()> {
 
 #[test]
 fn tenants_share_a_cluster_and_see_only_what_is_theirs() -> anyhow::Result<()> {
+    share_a_cluster(Client::Librdkafka)
+}
+
+#[test]
+#[ignore = "repeats a test with other clients: make peers"]
+fn tenants_share_a_cluster_with_the_java_client() -> anyhow::Result<()> {
+    share_a_cluster(Client::Java)
+}
+
+fn share_a_cluster(client: Client) -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let tenancy = json!({"tenant": "{#principal}"});
@@ -97,27 +107,24 @@ fn tenants_share_a_cluster_and_see_only_what_is_theirs() -> anyhow::Result<()> {
     }
     // Both teams use the same names concurrently, so any leak shows as a difference.
     let direct = ClientSettings::plain(kafka.bootstrap(Listener::Plaintext));
-    for client in [Client::Librdkafka, Client::Java] {
-        thread::scope(|scope| {
-            let teams = [("red", "PLAIN"), ("blue", "SCRAM-SHA-256")].map(|(team, mechanism)| {
-                let client_settings = ClientSettings {
-                    login: login(mechanism, team, &super::gateway::password(team)),
-                    ..gateway.plain(9092)
-                };
-                scope.spawn(move || client.run(&client_settings, &format!("same-{client:?}-")))
-            });
-            let alone = client.run(&direct, &format!("alone-{client:?}-"))?;
-            for team in teams {
-                let reports = team
-                    .join()
-                    .map_err(|_panic| anyhow::anyhow!("a client panicked"))??;
-                let differences = differences(client, &alone, &reports);
-                ensure!(differences.is_empty(), "{}", differences.join("\n"));
-            }
-            anyhow::Ok(())
-        })?;
-    }
-    Ok(())
+    thread::scope(|scope| {
+        let teams = [("red", "PLAIN"), ("blue", "SCRAM-SHA-256")].map(|(team, mechanism)| {
+            let client_settings = ClientSettings {
+                login: login(mechanism, team, &super::gateway::password(team)),
+                ..gateway.plain(9092)
+            };
+            scope.spawn(move || client.run(&client_settings, &format!("same-{client:?}-")))
+        });
+        let alone = client.run(&direct, &format!("alone-{client:?}-"))?;
+        for team in teams {
+            let reports = team
+                .join()
+                .map_err(|_panic| anyhow::anyhow!("a client panicked"))??;
+            let differences = differences(client, &alone, &reports);
+            ensure!(differences.is_empty(), "{}", differences.join("\n"));
+        }
+        Ok(())
+    })
 }
 
 #[test]

@@ -99,6 +99,16 @@ pub(super) fn subscribe(
 
 #[test]
 fn ordinary_clients_work_with_tokens_that_an_issuer_has_signed_for_them() -> anyhow::Result<()> {
+    work_with_tokens(Client::Librdkafka)
+}
+
+#[test]
+#[ignore = "repeats a test with other clients: make peers"]
+fn the_java_client_works_with_tokens() -> anyhow::Result<()> {
+    work_with_tokens(Client::Java)
+}
+
+fn work_with_tokens(client: Client) -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;
     let (issuer, forger) = (Issuer::start()?, Issuer::start()?);
@@ -109,12 +119,12 @@ fn ordinary_clients_work_with_tokens_that_an_issuer_has_signed_for_them() -> any
         api["plans"][0]["selectionRule"] = json!(rule.join(" && "));
         issuer.trust(api);
     })?;
-    for client in ["ada", "eve"] {
-        subscribe(&gateway, client, ["--client-id", client])?;
+    for name in ["ada", "eve"] {
+        subscribe(&gateway, name, ["--client-id", name])?;
     }
     let direct = ClientSettings::plain(kafka.bootstrap(Listener::Plaintext));
     let ada = issuer.client_settings("ada", gateway.plain(9092));
-    compare(&CLIENTS, &direct, &ada)?;
+    compare(&[client], &direct, &ada)?;
     // A token for another audience, one without a subscription, and one with a foreign signature.
     for (issuer, client) in [(&issuer, "eve"), (&issuer, "nobody"), (&forger, "ada")] {
         let mut stranger = LoginClient::new(&issuer.client_settings(client, gateway.plain(9092)))?;

@@ -124,6 +124,7 @@ fn clients_are_throttled_across_connections() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "brokers and their clients take a minute: make peers"]
 fn mapped_topics_work_normally() -> anyhow::Result<()> {
     let kafka = Kafka::start(&[1])?;
     let gateway = Gateway::start()?;

@@ -145,6 +145,7 @@ fn the_displayed_settings_work_with_a_key() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "runs three clients with another kind of plan: make peers"]
 fn the_displayed_settings_work_with_tokens() -> anyhow::Result<()> {
     let issuer = Issuer::start()?;
     let url = format!("http://{}/token", issuer.address);
@@ -181,6 +182,7 @@ fn the_displayed_settings_work_with_tokens() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "runs three clients with another kind of plan: make peers"]
 fn the_displayed_settings_work_with_a_client_certificate() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let authority = kafka.authority().display().to_string();

@@ -18,6 +18,7 @@ use crate::{
 };
 
 #[test]
+#[ignore = "brokers and their clients take a minute: make peers"]
 fn one_group_is_shared_with_the_java_client_and_librdkafka() -> anyhow::Result<()> {
     let (kafka, edge) = (Kafka::shared()?, Edge::start(&[])?);
     // The first member leads the group, and assigns the partitions.

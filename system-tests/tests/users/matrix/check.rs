@@ -39,22 +39,37 @@ pub(super) trait Interface: Sized {
     ) -> anyhow::Result<Outcome>;
 }
 
+/// The REST API calls the gRPC methods, whose test has every role. These roles each have some operations and lack others.
+const SOME_ROLES: [&str; 3] = ["viewer", "app.OWNER", "api.OWNER"];
+
 #[tokio::test]
 async fn every_grpc_method_as_every_role() -> anyhow::Result<()> {
-    check::<grpc::Grpc>().await
+    check::<grpc::Grpc>(&roles()).await
 }
 
 #[tokio::test]
+async fn every_rest_operation_as_some_roles() -> anyhow::Result<()> {
+    check::<rest::Rest<false>>(&SOME_ROLES).await
+}
+
+#[tokio::test]
+async fn every_rest_operation_of_version_1_as_some_roles() -> anyhow::Result<()> {
+    check::<rest::Rest<true>>(&SOME_ROLES).await
+}
+
+#[tokio::test]
+#[ignore = "repeats the matrix of gRPC: make peers"]
 async fn every_rest_operation_as_every_role() -> anyhow::Result<()> {
-    check::<rest::Rest<false>>().await
+    check::<rest::Rest<false>>(&roles()).await
 }
 
 #[tokio::test]
+#[ignore = "repeats the matrix of gRPC: make peers"]
 async fn every_rest_operation_of_version_1_as_every_role() -> anyhow::Result<()> {
-    check::<rest::Rest<true>>().await
+    check::<rest::Rest<true>>(&roles()).await
 }
 
-async fn check<I: Interface>() -> anyhow::Result<()> {
+async fn check<I: Interface>(roles: &[impl AsRef<str>]) -> anyhow::Result<()> {
     let system = start()?;
     let (admin, interface) = (Caller::admin(&system)?, I::connect(&system).await?);
     let allowed = allowed(I::NAME)?;
@@ -79,7 +94,7 @@ async fn check<I: Interface>() -> anyhow::Result<()> {
         Fixture::create(&admin, "remote", "other")?,
     ];
     let mut mismatches = Vec::new();
-    for (index, role) in roles().iter().enumerate() {
+    for (index, role) in roles.iter().map(AsRef::as_ref).enumerate() {
         let own = Fixture::create(&admin, &format!("own{index}"), "DEFAULT")?;
         let token = own.caller(&admin, role)?.token.context("a token")?;
         let reach = reach(role);
