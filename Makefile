@@ -139,6 +139,7 @@ chaos: setup build ## Break simulated and real clusters; SCENARIO= (and SEED=) r
 	$(step) 'real programs' $${CARGO_TARGET_DIR:-target}/debug/tidegate-chaos
 ifndef SCENARIO
 	$(step) 'soak tests' $(run_tests) --tests --profile chaos --run-ignored only --test-threads 2 --status-level pass
+	CONVERSION_CASES=120 $(step) conversions $(run_tests) --tests --status-level pass generated_apis_keep_their_behaviour
 	DIFFERENTIAL_CASES=1000 $(step) 'XSLT and XSD' $(run_tests) --tests --status-level pass differential::
 endif
 	@cargo xtask report

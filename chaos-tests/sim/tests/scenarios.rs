@@ -161,7 +161,8 @@ fn readme_lists_all_scenarios() {
 }
 
 #[test]
-fn the_same_seed_gives_the_same_run() {
+#[ignore = "tests the simulator with six long runs: make chaos"]
+fn soak_the_same_seed_gives_the_same_run() {
     for name in ["everything", "interrupted-snapshots"] {
         let scenario = by_name(name).unwrap();
         let once = || run(&runtime(), scenario, 4711, None, false);

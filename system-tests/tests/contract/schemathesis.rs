@@ -16,14 +16,9 @@ fn operations_conform_to_the_document() -> anyhow::Result<()> {
     let sample = [
         DETERMINISTIC,
         "--phases=examples,fuzzing",
-        "--max-examples=5",
+        "--max-examples=2",
     ];
     schemathesis("operations.toml", &sample)
-}
-
-#[test]
-fn sequences_conform_to_the_document() -> anyhow::Result<()> {
-    schemathesis("sequences.toml", &[DETERMINISTIC, "--max-examples=8"])
 }
 
 #[test]

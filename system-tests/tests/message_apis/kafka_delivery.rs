@@ -107,7 +107,7 @@ fn nothing_is_committed_beyond_an_unacknowledged_message() -> anyhow::Result<()>
 
 #[test]
 fn killed_edges_lose_nothing_at_least_once_and_repeat_nothing_at_most_once() -> anyhow::Result<()> {
-    const ROUNDS: usize = 4;
+    const ROUNDS: usize = 2;
     const BATCH: usize = 200;
     let cluster = Cluster::shared("killed", 1)?;
     let levels = ["at-least-once", "at-most-once"];

@@ -8,7 +8,8 @@ use crate::users::caller::{Caller, api, start};
 const PAGE_BYTES_MAX: usize = 4 << 20;
 
 #[test]
-fn an_import_keeps_a_source_up_to_the_limit() -> anyhow::Result<()> {
+#[ignore = "parses pages of 4 MiB: make chaos"]
+fn soak_an_import_keeps_a_source_up_to_the_limit() -> anyhow::Result<()> {
     // An unoptimised node on a busy machine parses such a page for longer than the default.
     const TIMEOUT: &str = "--timeout 5m";
     let system = start()?;

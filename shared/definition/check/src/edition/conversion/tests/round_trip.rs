@@ -66,7 +66,7 @@ fn is_valid(stored: &Value) -> bool {
 /// `CONVERSION_CASES` sets the number of seeds.
 #[test]
 fn generated_apis_keep_their_behaviour() {
-    let cases: usize = std::env::var("CONVERSION_CASES").map_or(120, |text| text.parse().unwrap());
+    let cases: usize = std::env::var("CONVERSION_CASES").map_or(30, |text| text.parse().unwrap());
     let (mut connectors, mut failures) = (BTreeSet::new(), Vec::new());
     for seed in 0..cases {
         let stored = read(&generate::api(seed));
