@@ -92,6 +92,7 @@ peers: setup build ## Run the tests with slow third-party programs: restarts of 
 	grpcurl=$$(sh tools/install.sh grpcurl) && collector=$$(sh tools/install.sh collector) && \
 		spectral=$$(sh tools/install.sh spectral) && PATH="$${grpcurl%/*}:$${collector%/*}:$$PATH" SPECTRAL=$$spectral \
 		$(step) peers $(run_tests) --tests --profile peers --run-ignored only --test-threads 2 --status-level pass
+	$(call console,$(step) 'console peers') peers
 	$(step) 'test the comparison' python3 -B -m unittest discover --quiet --start-directory compatibility-tests
 	@sh tools/install.sh gravitee >/dev/null
 	$(step) 'compare with Gravitee' sh compatibility-tests/run.sh

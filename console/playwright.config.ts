@@ -9,7 +9,8 @@ export default defineConfig({
   expect: { timeout: 30_000 },
   reporter: [["list"], ["junit", { outputFile: "../target/report/browser/junit.xml" }]],
   use: {
-    launchOptions: { executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium" },
+    // The whole browser would open a window, with processes of its own, for each test.
+    launchOptions: { executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium-headless-shell" },
     viewport: { width: 1440, height: 900 },
     actionTimeout: 30_000,
     locale: "en-GB",
@@ -17,7 +18,8 @@ export default defineConfig({
     contextOptions: { reducedMotion: "reduce" },
   },
   projects: [
-    { name: "tests", testMatch: "*.spec.ts" },
+    { name: "tests", testMatch: "*.spec.ts", grepInvert: /@peers/ },
+    { name: "peers", testMatch: "*.spec.ts", grep: /@peers/ },
     { name: "screenshots", testMatch: "*.shots.ts" },
     { name: "benchmarks", testMatch: "*.bench.ts" },
   ],

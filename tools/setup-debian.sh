@@ -19,7 +19,7 @@ if [ "$purpose" = all ]; then
     # Kafka and clients of it.
     needed="$needed javac:default-jdk-headless mvn:maven npm:npm"
     # The browser that tests the console.
-    needed="$needed chromium:chromium"
+    needed="$needed chromium-headless-shell:chromium-headless-shell"
 fi
 
 missing=""

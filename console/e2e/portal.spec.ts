@@ -134,7 +134,7 @@ test("a consumer finds an API, reads it, accepts its terms, gets approved, and c
   await subscribeWithoutApproval(page, system);
 });
 
-test("on the portal's own port, Kafka's clients get properties that work", async ({ page }, { outputDir }) => {
+test("on the portal's own port, Kafka's clients get properties that work @peers", async ({ page }, { outputDir }) => {
   test.slow();
   const [[port], settings] = [await freePorts(1), join(outputDir, "node.toml")];
   await mkdir(outputDir, { recursive: true });
