@@ -3,6 +3,7 @@
 .DEFAULT_GOAL := help
 # Tests start servers that Debian installs there, and only root has these directories in its PATH.
 export PATH := $(PATH):/usr/sbin:/sbin
+lint_tools = linters cargo-deny mdbook lychee
 test_tools = nextest schemathesis spyne consul kafka brokers mailpit oidc-provider ai-sdks pebble vault kubernetes helm yaml-language-server
 console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate $(1) sh tools/console.sh
 # `$(step) NAME COMMAND` records the result and time of a command for the report that ends a target.
@@ -15,8 +16,8 @@ run_tests = $(nextest) run --locked --workspace
 # A name that only the end-to-end tests contain needs no other test program.
 filtered_targets = $$(git grep --untracked -qFe '$(lastword $(subst ::, ,$(FILTER)))' -- '*.rs' ':!system-tests' \
 	&& echo --tests || echo --test system)
-# Tests wait about half of their time.
-export NEXTEST_TEST_THREADS ?= $(shell echo $$((2 * $$(nproc) + 1)))
+# Tests wait about two thirds of their time.
+export NEXTEST_TEST_THREADS ?= $(shell echo $$((3 * $$(nproc) + 1)))
 .PHONY: help new-report run-notice setup console screenshots build release package image run check test peers conformance lint fmt fix bench phases instructions chaos fuzz doc docs
 
 help: ## Show this list
@@ -104,9 +105,12 @@ conformance: setup build ## Run the conformance suite of the Kubernetes Gateway 
 	$(step) conformance $(run_tests) --test system --profile conformance --run-ignored only
 	@cargo xtask report
 
+# The other linters are downloaded while Clippy runs. A download that fails is repeated by the step that needs it.
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	$(step) format cargo fmt --all --check
-	$(huge_pages) $(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
+	@(sh tools/console.sh generate; for tool in $(lint_tools); do sh tools/install.sh $$tool; done) >/dev/null & \
+		$(huge_pages) $(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings; checked=$$?; \
+		wait; exit $$checked
 	$(step) 'lint the scripts' sh tools/lint-scripts.sh
 	$(step) 'lint the console' sh tools/console.sh lint
 	$(step) tidy cargo xtask tidy
