@@ -181,7 +181,10 @@ impl Reports {
                     self.add(
                         &api,
                         kind,
-                        format!("the {} {id} cannot be used", rejection.kind),
+                        format!(
+                            "not its own, but that of the {} {id}; `tidegate edges` has the cause",
+                            rejection.kind
+                        ),
                     );
                 }
             }
