@@ -217,9 +217,12 @@ async fn follow_once(
 }
 
 fn check_rejections(progress: &DeploymentProgress, number: u64) -> Result<(), Failure> {
+    // An edge that has left may have been replaced by one that runs the deployment.
+    let is_active = with_phase(progress, Phase::Active).next().is_some();
     let rejections: Vec<String> = progress
         .edges
         .iter()
+        .filter(|edge| !(edge.absent && is_active))
         .filter_map(|edge| Some((edge, edge.refusal.as_ref()?)))
         .map(|(edge, rejection)| {
             let separator = if rejection.path.is_empty() {
@@ -266,6 +269,35 @@ mod tests {
     use tidegate_proto::admin::v1::{EdgeProgress, EdgeRefusal};
 
     use super::*;
+
+    #[test]
+    fn the_rejection_of_an_edge_that_has_left_counts_until_another_runs_the_deployment() {
+        let rejecting = |absent| EdgeProgress {
+            phase: Phase::Refused.into(),
+            refusal: Some(EdgeRefusal::default()),
+            absent,
+            ..EdgeProgress::default()
+        };
+        let active = || EdgeProgress {
+            phase: Phase::Active.into(),
+            ..EdgeProgress::default()
+        };
+        for (edges, passes) in [
+            (vec![rejecting(true), active()], true),
+            (vec![rejecting(true)], false),
+            (vec![rejecting(false), active()], false),
+        ] {
+            let progress = DeploymentProgress {
+                edges,
+                ..DeploymentProgress::default()
+            };
+            assert_eq!(
+                check_rejections(&progress, 2).is_ok(),
+                passes,
+                "{progress:?}"
+            );
+        }
+    }
 
     #[test]
     fn only_a_missing_secret_is_said_to_be_retried() {
