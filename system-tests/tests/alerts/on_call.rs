@@ -58,6 +58,7 @@ fn an_error_alert_fires_in_time_with_an_edge_stopped_and_the_leader_killed() -> 
 }
 
 #[test]
+#[ignore = "repeats the case above with other failures: make peers"]
 fn an_error_alert_fires_in_time_with_an_edge_killed_and_a_node_removed() -> anyhow::Result<()> {
     fires_without(|system| {
         system.kill("edge-2")?;

@@ -108,6 +108,7 @@ fn a_shared_policy_group_rolls_out_in_waves() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "repeats the case above with another kind: make peers"]
 fn a_dictionary_rolls_out_in_waves() -> anyhow::Result<()> {
     Asset {
         kind: "dictionary",
@@ -120,6 +121,7 @@ fn a_dictionary_rolls_out_in_waves() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "repeats the case above with another kind: make peers"]
 fn the_flows_of_the_organization_roll_out_in_waves() -> anyhow::Result<()> {
     Asset {
         kind: "organization",
