@@ -182,7 +182,7 @@ impl Reports {
                         &api,
                         kind,
                         format!(
-                            "not its own, but that of the {} {id}; `tidegate edges` has the cause",
+                            "it uses the {} {id}, which is rejected; `tidegate edges` has the cause",
                             rejection.kind
                         ),
                     );

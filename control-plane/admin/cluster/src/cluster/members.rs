@@ -212,7 +212,7 @@ impl ClusterService {
         successor: Option<u64>,
     ) -> Result<(), AdminError> {
         let consensus = self.store.consensus();
-        let address = node.as_ref().map(|it| it.raft_address.clone());
+        let address = node.as_ref().map(|node| node.raft_address.clone());
         let record = NodeRecord {
             id,
             is_removed: true,
