@@ -11,7 +11,9 @@ use tidegate_edge_core::{
     error_keys,
     outcome::Outcome,
 };
-use tidegate_model::api::{HTTP_POST, HTTP_PROXY, LLM_PROXY, is_http_connector};
+use tidegate_model::api::{
+    HTTP_POST, HTTP_PROXY, LLM_PROXY, V2_READ_TIMEOUT_MS, is_http_connector,
+};
 use tidegate_proto::report::v1::RecentTraffic;
 use tidegate_sync::limits::shorten;
 use tidegate_telemetry::masking::masked;
@@ -166,7 +168,10 @@ fn traffic_of(rollup: &Rollup, read_timeout: ReadTimeout<'_>) -> Option<RecentTr
     }
     // Models, tools and polls for messages take long by design.
     if of.entrypoint == HTTP_PROXY && of.model_or_tool.is_empty() && requests.rejected == 0 {
-        let timeout = read_timeout(of.api).unwrap_or_default();
+        // A default says nothing about long waits.
+        let timeout = read_timeout(of.api)
+            .filter(|time| *time != Duration::from_millis(V2_READ_TIMEOUT_MS.into()));
+        let timeout = timeout.unwrap_or_default();
         let limit = SLOW.max(timeout.saturating_sub(TIMEOUT_MARGIN));
         let first = histogram::bin(limit.as_secs().saturating_mul(1_000_000));
         let slow = requests

@@ -84,6 +84,26 @@ pub(crate) fn check(api: &Api, notices: &mut Vec<Notice>) {
     notices.append(&mut checker.notices);
 }
 
+/// Returns whether a URL has a user before its host. An expression may stand there, and may contain a slash.
+pub(crate) fn has_credentials(url: &str) -> bool {
+    let mut depth = 0_usize;
+    let outside = url
+        .split_once("://")
+        .map_or("", |(_, rest)| rest)
+        .chars()
+        .filter(|letter| {
+            match letter {
+                '{' => depth += 1,
+                '}' => depth = depth.saturating_sub(1),
+                _ => {}
+            }
+            depth == 0
+        });
+    outside
+        .take_while(|letter| !matches!(letter, '/' | '?' | '#'))
+        .any(|letter| letter == '@')
+}
+
 struct Checker<'a> {
     api: &'a Api,
     values: usize,
@@ -115,6 +135,14 @@ impl Checker<'_> {
         }
     }
 
+    fn credentials(&mut self, url: &str, path: &str) {
+        if has_credentials(url) && self.notices.len() < NOTICES_MAX {
+            let message = "edges do not send the user and the password of a URL";
+            self.notices
+                .push(Notice::new(NoticeCode::UrlCredentials, path, message));
+        }
+    }
+
     fn endpoint(
         &mut self,
         group: &EndpointGroup,
@@ -130,6 +158,7 @@ impl Checker<'_> {
             kind if is_http_connector(kind) => {
                 if let Ok(http) = endpoint.http_configuration(group) {
                     self.value(&http.target, &field("target"), TARGET);
+                    self.credentials(&http.target, &field("target"));
                     self.headers(&http.headers, &shared);
                 }
                 let own = endpoint.health_check(group);

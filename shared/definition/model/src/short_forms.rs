@@ -1,15 +1,17 @@
 //! The schema of what `tidegate/v2` adds to an API. Objects are named as in [`Object::name`](crate::schema::Object::name).
 
+use std::time::Duration;
+
 use serde_json::Value;
 
 use crate::{
-    api::fields::step,
+    api::fields::{DAY_MS, ssl, step},
     lenient::Lenient as _,
     outline::Outline,
     schema::{
         Field,
-        Shape::{Any, List, Text},
-        object,
+        Shape::{self, Any, List, Text},
+        flag, object,
     },
     violation::Violation,
 };
@@ -20,12 +22,27 @@ object! {
         path: Text,
         /// The virtual host of `path`, with an optional port. By default every host matches.
         host: Text,
-        /// The URL of the backend, or a list of URLs that share the requests. It replaces `endpointGroups`.
-        target: Any,
+        /// The backend. It can be just the value of its `url`, and replaces `endpointGroups`.
+        target: short_target::SHAPE,
         /// The steps that run on every request, before those of `flows`.
         request: List(&step::SHAPE),
         /// The steps that run on every response, before those of `flows`.
         response: List(&step::SHAPE),
+    }
+
+    short_target {
+        /// The URL of the backend, or a list of URLs that share the requests.
+        url: Any.required(),
+        /// The longest time without progress from the backend, before its response and between its bytes, such as `90s` or `5m`.
+        /// It sets `readTimeout` and `idleTimeout`. With `0s` there is no limit.
+        timeout: Text.or("60s"),
+        /// Whether the backend gets the client's `Host`, instead of that of `url`.
+        keepHost: flag(false),
+        /// A path that each edge requests from each URL every 5 seconds. A URL gets no requests after two checks without a status
+        /// below 400.
+        healthCheck: Text,
+        /// The TLS settings.
+        ssl: ssl::SHAPE.with_references(),
     }
 
     short_plan {
@@ -34,6 +51,29 @@ object! {
         /// The requests of each subscription per hour, day, week or month, such as `10000/day`.
         quota: Text,
     }
+}
+
+/// The object form of an API's `target`.
+pub const TARGET: Shape = short_target::SHAPE;
+
+/// Reads the `timeout` of a target; `None` unless it is a whole number of milliseconds, with a unit, of at most a day.
+#[must_use]
+pub fn timeout_ms(text: &str) -> Option<u32> {
+    let time = humantime::parse_duration(&text.to_lowercase()).ok()?;
+    let millis = u32::try_from(time.as_millis()).ok()?;
+    (Duration::from_millis(millis.into()) == time && i64::from(millis) <= DAY_MS).then_some(millis)
+}
+
+/// Writes the `timeout` of a target.
+#[must_use]
+pub fn timeout_text(millis: u64) -> String {
+    humantime::format_duration(Duration::from_millis(millis)).to_string()
+}
+
+/// Returns whether an object can be written as just the value of its `url`.
+#[must_use]
+pub fn accepts_urls_alone(object: &str) -> bool {
+    object == "short_target"
 }
 
 /// Returns the fields that an object has only in `tidegate/v2`.

@@ -37,8 +37,9 @@ pub fn marked_fields(kind: Kind, canonical: &Value) -> Vec<MarkedField> {
 
 /// Writes the default of `edition` into each marked field that is absent or blank.
 pub fn write_defaults(kind: Kind, canonical: &mut Value, edition: Edition) {
-    // Fields of existing objects come first, because `inheritConfiguration` decides which objects are needed.
-    for creates_parents in [false, true] {
+    // Fields of existing objects come first, because `inheritConfiguration` decides which objects are needed. The last
+    // round writes the fields that apply only with another default.
+    for creates_parents in [false, true, true] {
         for field in marked_fields(kind, canonical) {
             if is_blank(&field.value)
                 && (field.has_parent || creates_parents)

@@ -12,6 +12,9 @@ mod names;
 mod overrides;
 mod short_forms;
 mod strictness;
+mod target;
+#[cfg(test)]
+mod target_tests;
 #[cfg(test)]
 mod tests;
 

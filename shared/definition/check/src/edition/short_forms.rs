@@ -48,7 +48,7 @@ impl Expansion {
         complete_api(spec, api);
     }
 
-    fn reject(&mut self, path: &str, found: &str, expected: &str) {
+    pub(super) fn reject(&mut self, path: &str, found: &str, expected: &str) {
         self.violations.push(Violation::new(path, found, expected));
     }
 
@@ -133,32 +133,15 @@ impl Expansion {
             return;
         }
         let fits = matches!(api, ApiType::Http | ApiType::Mcp);
-        let targets = match self.replacing(spec, "target", "endpointGroups", fits) {
-            None => return,
-            Some(Value::Array(targets)) if (1..=limits::ENDPOINTS).contains(&targets.len()) => {
-                for index in 0..targets.len() {
-                    self.origins.generated(
-                        &format!("endpointGroups[0].endpoints[{index}]"),
-                        &format!("target[{index}]"),
-                    );
-                }
-                targets
-            }
-            Some(target @ Value::String(_)) => vec![target],
-            Some(_) => {
-                self.reject(
-                    "target",
-                    "",
-                    &format!("a URL, or a list of 1 to {} URLs", limits::ENDPOINTS),
-                );
-                return;
-            }
+        let Some(target) = self.replacing(spec, "target", "endpointGroups", fits) else {
+            return;
         };
-        let endpoints = targets
-            .iter()
-            .map(|target| json!({"configuration": {"target": target}}));
-        let endpoints = Value::from_iter(endpoints);
-        fill(spec, "endpointGroups", json!([{"endpoints": endpoints}]));
+        let host = spec
+            .pointer("/listeners/0/paths/0/host")
+            .and_then(Value::as_str);
+        if let Some(group) = self.endpoint_group(target, host) {
+            fill(spec, "endpointGroups", json!([group]));
+        }
     }
 
     fn steps(&mut self, spec: &mut Value, obstacle: Option<&str>) {

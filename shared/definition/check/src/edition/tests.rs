@@ -6,10 +6,10 @@ use tidegate_model::{
 
 use super::{parse_file, parse_source, parse_with_lines};
 
-const PROXY: &str = "path: /a, target: 'http://a.test'";
+pub(super) const PROXY: &str = "path: /a, target: 'http://a.test'";
 const LIMIT: &str = "{policy: rate-limit, configuration: {rate: {limit: 1, periodTime: 1}}}";
 
-fn manifest(kind: &str, spec: &str) -> String {
+pub(super) fn manifest(kind: &str, spec: &str) -> String {
     format!("apiVersion: tidegate/v2\nkind: {kind}\nmetadata: {{name: a}}\nspec: {{{spec}}}\n")
 }
 
@@ -21,13 +21,13 @@ fn canonical(text: &str) -> Value {
     }
 }
 
-fn api(spec: &str) -> Value {
+pub(super) fn api(spec: &str) -> Value {
     canonical(&manifest("Api", spec))
 }
 
 /// Each error must have the position and contain the text of its pair.
 #[track_caller]
-fn assert_errors(text: &str, expected: &[(&str, &str)]) {
+pub(super) fn assert_errors(text: &str, expected: &[(&str, &str)]) {
     let found = parse_source("a.yaml", text.as_bytes()).unwrap_err();
     let found = Vec::from_iter(found.iter().map(ToString::to_string));
     assert_eq!(found.len(), expected.len(), "{found:#?}");
@@ -55,7 +55,9 @@ fn short_forms_become_an_ordinary_definition_without_warnings() {
     assert_eq!(
         read["endpointGroups"],
         json!([{
-            "name": "default", "type": "http-proxy", "sharedConfiguration": {"http": {"maxConcurrentConnections": 1024}},
+            "name": "default", "type": "http-proxy", "sharedConfiguration": {"http": {
+                "readTimeout": 60_000, "maxConcurrentConnections": 1024, "useCompression": false, "propagateClientAcceptEncoding": true,
+            }},
             "endpoints": [{"name": "default-1", "type": "http-proxy", "inheritConfiguration": true,
                            "configuration": {"target": "http://a.test"}}],
         }])

@@ -5,7 +5,7 @@ use tidegate_model::{
     Edition,
     field_docs::documented_fields,
     schema::{Field, Object, Shape},
-    short_forms::{accepts_type_alone, is_inferred, stays_open},
+    short_forms::{accepts_type_alone, accepts_urls_alone, is_inferred, stays_open},
 };
 use tidegate_policies::plugin_schemas;
 
@@ -87,6 +87,9 @@ impl Definitions {
                 match object.fields.iter().find(|field| field.name == "type") {
                     Some(field) if self.is_v2() && accepts_type_alone(object.name) => {
                         json!({"anyOf": [self.shape(field.shape), reference]})
+                    }
+                    _ if accepts_urls_alone(object.name) => {
+                        json!({"anyOf": [{"type": ["string", "array"], "items": {"type": "string"}}, reference]})
                     }
                     _ => reference,
                 }

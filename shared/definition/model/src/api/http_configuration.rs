@@ -262,6 +262,9 @@ impl HttpEndpointConfiguration {
     }
 }
 
+/// The `readTimeout` that `tidegate/v2` writes for an HTTP proxy.
+pub const V2_READ_TIMEOUT_MS: u32 = 60_000;
+
 /// The default timeout of a call of a language model or a tool.
 pub(super) const LONG_CALL_MS: u32 = 600_000;
 /// The default connection limit for such calls, each of which holds a connection.

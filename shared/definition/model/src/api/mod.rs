@@ -52,7 +52,7 @@ pub use health_check::{
 };
 pub use http_configuration::{
     EndpointHeader, Http2Options, HttpEndpointConfiguration, HttpOptions, HttpProxy, HttpVersion,
-    KeyStore, ProxyKind, SslOptions, StoreFormat, StoreSource, TrustStore,
+    KeyStore, ProxyKind, SslOptions, StoreFormat, StoreSource, TrustStore, V2_READ_TIMEOUT_MS,
 };
 pub use kafka_configuration::{
     KafkaEndpointConfiguration, KafkaSasl, NATIVE_KAFKA, PasswordMechanism, UnsupportedMechanism,

@@ -136,6 +136,8 @@ codes! {
             => "Choose another security type, or close the plan.",
         UnusedStep = "unused-step": "A step is in a phase in which it does nothing."
             => "Move the step to a phase that its policy supports, or remove it.",
+        UrlCredentials = "url-credentials": "The URL of an endpoint has a user or a password, which edges do not send."
+            => "Remove them, and set the header `Authorization` in a `transform-headers` step, with a secret as its value.",
         WhitelistVariable = "whitelist-variable": "A whitelist has a named variable, which admits requests that edges of 0.2.0 deny."
             => "If those requests should pass, write the variable without a name, as `{:.+}` or `{:[0-9]+}`. Otherwise list the allowed paths.",
     }

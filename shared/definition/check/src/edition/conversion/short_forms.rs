@@ -3,13 +3,20 @@
 //! A long form qualifies only if it has no further field, because the typed API would not show the loss of a disabled part.
 
 use serde_json::{Map, Value};
-use tidegate_model::{lenient::Lenient as _, lenient_structs};
+use tidegate_model::{lenient::Lenient as _, lenient_structs, short_forms::timeout_text};
 
 use super::edit::{Edit, join, select};
 
 type Fields = Map<String, Value>;
 
 lenient_structs! {
+    struct TargetOptions<'a> {
+        read_timeout: Option<u64> = "sharedConfiguration" / "http" / "readTimeout",
+        idle_timeout: Option<u64> = "sharedConfiguration" / "http" / "idleTimeout",
+        keeps_host: &'a Value = "sharedConfiguration" / "http" / "propagateClientHost",
+        ssl: &'a Value = "sharedConfiguration" / "ssl",
+    }
+
     struct Window<'a> {
         limit: Option<u64> = "limit",
         count: Option<u64> = "periodTime",
@@ -50,12 +57,46 @@ fn route(spec: &Value) -> Option<Fields> {
 }
 
 fn target(spec: &Value) -> Option<Fields> {
-    let endpoints = only_field(only_item(spec.get("endpointGroups")?)?, "endpoints")?;
+    let group = only_item(spec.get("endpointGroups")?)?;
+    let endpoints =
+        within(group, &["endpoints", "sharedConfiguration", "services"])?.get("endpoints")?;
     let url =
         |endpoint: &Value| only_field(only_field(endpoint, "configuration")?, "target").cloned();
     let urls: Option<Vec<Value>> = endpoints.as_array()?.iter().map(url).collect();
     let urls = Value::Array(urls?);
-    Some(field("target", only_item(&urls).unwrap_or(&urls)))
+    let urls = only_item(&urls).unwrap_or(&urls);
+    let mut target = field("url", urls);
+    target.extend(target_options(group)?);
+    Some(if target.len() == 1 {
+        field("target", urls)
+    } else {
+        field("target", &target.into())
+    })
+}
+
+/// A setting that these lack changes the meaning, which the caller notices.
+fn target_options(group: &Value) -> Option<Fields> {
+    let (options, mut fields) = (TargetOptions::of(group), Fields::new());
+    if let Some(services) = group.get("services") {
+        let path = only_field(services, "healthCheck")?.pointer("/configuration/target")?;
+        fields.insert("healthCheck".to_owned(), path.clone());
+    }
+    let timeout = options
+        .read_timeout
+        .or(options.idle_timeout)
+        .map(timeout_text);
+    let written = [
+        ("timeout", &timeout.into()),
+        ("keepHost", options.keeps_host),
+        ("ssl", options.ssl),
+    ];
+    fields.extend(
+        written
+            .into_iter()
+            .filter(|(_, value)| !value.is_null())
+            .map(|(name, value)| (name.to_owned(), value.clone())),
+    );
+    Some(fields)
 }
 
 fn security(plan: &Value) -> Option<Fields> {

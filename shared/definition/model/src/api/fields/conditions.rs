@@ -22,6 +22,7 @@ lenient_structs! {
 
 pub(super) const OVER_HTTP: Applies<'_> = In(&[Http, Message, Llm, Mcp]);
 pub(super) const IN_PROXIES: Applies<'_> = In(&[Http, Tcp, Llm, Mcp]);
+pub(super) const IN_HTTP_PROXIES: Applies<'_> = In(&[Http]);
 pub(super) const IN_MESSAGE_APIS: Applies<'_> = In(&[Message]);
 /// The failover of an MCP API repeats only messages that read, although each is a `POST`.
 pub(super) const REPEATS_WRITES: Applies<'_> = In(&[Http, Message, Llm]);

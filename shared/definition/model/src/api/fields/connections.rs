@@ -5,7 +5,7 @@ use super::{
     root::DAY_MS,
 };
 use crate::{
-    api::{HttpVersion, ProxyKind},
+    api::{HttpVersion, ProxyKind, V2_READ_TIMEOUT_MS},
     schema::{
         Applies::{Enabled, Never, Unless, With},
         DefaultValue,
@@ -33,9 +33,10 @@ object! {
         version: choice::<HttpVersion>(),
         /// Milliseconds for the DNS lookup, the connection and the TLS handshake.
         connectTimeout: integer(0..=DAY_MS, 3000),
-        /// Milliseconds until the response headers. After that the client gets 504 `REQUEST_TIMEOUT`.
-        readTimeout: integer(0..=DAY_MS, 10_000),
-        /// Milliseconds without a byte of the response's body.
+        /// Milliseconds without progress until the response headers. After that the client gets 504 `REQUEST_TIMEOUT`. Time in which
+        /// the client is still sending does not count.
+        readTimeout: integer(0..=DAY_MS, 10_000).in_v2(DefaultValue::Integer(V2_READ_TIMEOUT_MS as i64)).v2_when(&[USED_BY_HTTP_PROXY]),
+        /// Milliseconds without a byte of the response's body. A WebSocket may be idle as long, and at least 5 minutes.
         idleTimeout: integer(0..=DAY_MS, 60_000),
         /// Whether connections are reused.
         keepAlive: flag(true),
@@ -45,9 +46,12 @@ object! {
         /// The connections of one edge to this endpoint, with at least one for each worker. WebSockets and health checks do not count.
         maxConcurrentConnections: integer(1..=65_536, 100).in_v2(DefaultValue::Integer(1024)).v2_when(&[USED_BY_HTTP_PROXY]),
         /// While this is true, the edge requests uncompressed content and ignores `propagateClientAcceptEncoding`.
-        useCompression: flag(true),
-        /// Whether the client's `Accept-Encoding` is forwarded.
-        propagateClientAcceptEncoding: flag(false).applies(&[With("useCompression", &["false"])]),
+        useCompression: flag(true).in_v2(DefaultValue::Flag(false)).v2_when(&[USED_BY_HTTP_PROXY]),
+        /// Whether the client's `Accept-Encoding` is forwarded. It never is if a step or a log reads the response's body.
+        propagateClientAcceptEncoding: flag(false)
+            .in_v2(DefaultValue::Flag(true))
+            .v2_when(&[USED_BY_HTTP_PROXY])
+            .applies(&[With("useCompression", &["false"])]),
         /// Whether the endpoint gets the client's `Host`, instead of that of `target`. A `Host` set by a policy is always sent.
         propagateClientHost: flag(false),
         /// Whether the edge follows up to 16 redirects of `GET` and `HEAD`, and 303 of any method. Another origin gets no

@@ -2,8 +2,8 @@
 
 use super::{
     conditions::{
-        CALLS_ENDPOINTS, CHECKS_CREDENTIALS, IN_MESSAGE_APIS, LOGS_SOMETHING, NOT_IN_TCP,
-        OVER_HTTP, REPEATS_WRITES,
+        CALLS_ENDPOINTS, CHECKS_CREDENTIALS, IN_HTTP_PROXIES, IN_MESSAGE_APIS, LOGS_SOMETHING,
+        NOT_IN_TCP, OVER_HTTP, REPEATS_WRITES,
     },
     flow, group, listener, property_service, traffic_split,
 };
@@ -17,7 +17,7 @@ use crate::{
     },
 };
 
-pub(super) const DAY_MS: i64 = 86_400_000;
+pub(crate) const DAY_MS: i64 = 86_400_000;
 
 object! {
     api tolerating [
@@ -207,10 +207,12 @@ object! {
         enabled: flag(false),
         /// The number of attempts after the first.
         maxRetries: integer(0..=100, 2),
-        /// Milliseconds without response headers after which an attempt has failed.
-        slowCallDuration: integer(1..=DAY_MS, 2000),
+        /// Milliseconds without response headers after which an attempt has failed, unless the endpoint's own timeout is shorter.
+        slowCallDuration: integer(1..=DAY_MS, 2000).in_v2(DefaultValue::Integer(DAY_MS)).v2_when(&[IN_HTTP_PROXIES]),
         /// The number of consecutive failed calls that opens the circuit.
-        maxFailures: integer(1..=10_000, 5),
+        maxFailures: integer(1..=10_000, 5)
+            .in_v2(DefaultValue::Integer(10_000))
+            .v2_when(&[IN_HTTP_PROXIES, Unless("openStateDuration", &[]), Unless("perSubscription", &[])]),
         /// Milliseconds for which the circuit stays open.
         openStateDuration: integer(1..=DAY_MS, 10_000),
         /// Whether each subscription has its own circuit, instead of one for the API.

@@ -18,8 +18,8 @@ pub struct RetryConfig {
     /// Delay before each retry in milliseconds.
     #[schemars(extend("default" = 0))]
     pub delay: Option<WholeNumber>,
-    /// Timeout of each attempt in milliseconds. Default 1000.
-    #[schemars(extend("default" = 1000))]
+    /// Timeout of each attempt in milliseconds. The timeout of the endpoint applies too.
+    #[schemars(extend("default" = 1000, "x-v2-default" = 3_600_000))]
     pub timeout: Option<WholeNumber>,
     /// Whether to return the last response when all attempts fail.
     #[serde(deserialize_with = "null_as_default")]

@@ -44,10 +44,10 @@ fn old_defaults_become_explicit() {
 path: /shop
 endpointGroups:
   - name: g
-    sharedConfiguration: {http: {maxConcurrentConnections: 100}}
+    sharedConfiguration: {http: {readTimeout: 10000, maxConcurrentConnections: 100, useCompression: true}}
     endpoints: [{name: e, configuration: {target: 'http://a.test'}}]
 plans: [{name: p, security: api-key, status: staging}]
-failover: {enabled: true, idempotentOnly: false}
+failover: {enabled: true, slowCallDuration: 2000, maxFailures: 5, idempotentOnly: false}
 ";
     assert_eq!(
         convert(&old("failover: {enabled: true}")).manifest,
