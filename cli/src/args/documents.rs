@@ -23,7 +23,7 @@ pub(crate) struct ImportArgs {
     /// Add an empty flow for each path and method
     #[arg(long)]
     pub with_flows: bool,
-    /// Validate requests and responses, or published messages, against the document
+    /// Validate requests or published messages against the document, and log responses that differ
     #[arg(long)]
     pub with_validation: bool,
     #[command(flatten)]

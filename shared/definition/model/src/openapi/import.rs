@@ -35,6 +35,10 @@ const SPECIFICATION: &str = "OpenAPI Specification";
 /// escaping.
 const VERBATIM_BYTES_MAX: usize = SOURCE_BYTES_MAX / 2;
 
+/// What is expected of a document that names no server with a host, as most that are generated from code.
+const SERVER: &str =
+    "the absolute URL of the backend: add it to the document, or give it with --target";
+
 /// Options of an OpenAPI import.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OpenapiImport {
@@ -44,7 +48,7 @@ pub struct OpenapiImport {
     pub target: Option<String>,
     /// Adds an empty flow for each path and method.
     pub with_flows: bool,
-    /// Adds a flow that checks requests and responses against the document.
+    /// Adds a flow that checks requests against the document, and logs the responses that differ from it.
     pub with_validation: bool,
 }
 
@@ -160,7 +164,7 @@ fn definition(root: &JsonCursor<'_>, is_swagger: bool, import: &OpenapiImport) -
 fn server(root: &JsonCursor<'_>) -> String {
     let servers = root.list("servers", limits::ENDPOINTS);
     let Some(server) = servers.first() else {
-        root.missing("servers", "the upstream server");
+        root.missing("servers", SERVER);
         return String::new();
     };
     let template = server.required_text("url", limits::URL);
@@ -183,14 +187,20 @@ fn server(root: &JsonCursor<'_>) -> String {
         && !template.is_empty()
         && let Some(given) = server.field("url")
     {
-        given.fail("an absolute URL, such as https://api.example.com/v1");
+        given.fail(SERVER);
     }
     url
 }
 
 /// Returns the server URL of a Swagger 2.0 document, preferring HTTPS.
 fn swagger_server(root: &JsonCursor<'_>) -> String {
-    let host = root.required_text("host", limits::SHORT_TEXT);
+    let host = root.text("host", limits::SHORT_TEXT).unwrap_or_default();
+    if host.trim().is_empty() {
+        root.missing(
+            "host",
+            "the host of the backend: add it to the document, or give the URL with --target",
+        );
+    }
     let path = root.text("basePath", limits::URL).unwrap_or_default();
     let schemes = root.texts("schemes", limits::LISTENER_ITEMS, limits::SHORT_TEXT);
     let has_tls = schemes.is_empty() || schemes.iter().any(|scheme| scheme == "https");
@@ -232,10 +242,13 @@ fn validation() -> Value {
         "policy": "oas-validation",
         "configuration": {"resourceName": SPECIFICATION},
     });
+    // The backend has acted by then, and an error would hide that from the client.
+    let mut logging = step.clone();
+    logging["configuration"]["validationOptions"] = json!({"logInsteadOfThrowError": true});
     json!({
         "name": "OpenAPI Specification Validation",
         "selectors": [{"type": "http", "path": "/", "pathOperator": "STARTS_WITH"}],
         "request": [step],
-        "response": [step],
+        "response": [logging],
     })
 }

@@ -119,7 +119,12 @@ fn adds_flows_and_validation_on_request() {
     let flows = definition["flows"].as_array().unwrap();
     let step = json!({"resourceName": definition["resources"][0]["name"]});
     assert_eq!(flows[0]["request"][0]["configuration"], step);
-    assert_eq!(flows[0]["response"][0]["configuration"], step);
+    let logging = &flows[0]["response"][0]["configuration"];
+    assert_eq!(logging["resourceName"], step["resourceName"]);
+    assert_eq!(
+        logging["validationOptions"],
+        json!({"logInsteadOfThrowError": true})
+    );
     let content = &definition["resources"][0]["configuration"]["content"];
     assert_eq!(*content, document.to_string());
     let selectors = flows[1..].iter().map(|flow| {
@@ -310,4 +315,22 @@ fn the_source_and_the_result_each_have_a_limit() {
     );
     let found = import_openapi("", &vec![b' '; OPENAPI_BYTES_MAX + 1], &everything()).unwrap_err();
     assert_eq!(found[0].expected, "at most 33554432 bytes");
+}
+
+#[test]
+fn a_document_without_a_server_asks_for_a_target() {
+    let info = json!({"title": "Pets", "version": "1"});
+    for document in [
+        json!({"swagger": "2.0", "info": info, "paths": {}}),
+        json!({"openapi": "3.1.0", "info": info, "paths": {}}),
+        json!({"openapi": "3.1.0", "info": info, "paths": {}, "servers": [{"url": "/api"}]}),
+    ] {
+        let errors = import_openapi(
+            "a",
+            document.to_string().as_bytes(),
+            &OpenapiImport::default(),
+        )
+        .unwrap_err();
+        assert!(errors[0].expected.contains("--target"), "{errors:?}");
+    }
 }
