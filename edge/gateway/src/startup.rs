@@ -534,7 +534,7 @@ fn session(
         environment: member.environment().to_owned(),
         tags: config.identity.tags.clone(),
         addresses: endpoints.by_name(),
-        trusts_all_clients: config.forwarding.trusted.is_none(),
+        trusts_all_clients: config.forwarding.trusts_all(),
         lacks_geoip_database: config.geoip_database.is_none(),
         shares_counters: Some(matches!(config.counters.store, CounterStore::ControlPlane)),
         servers: config.listen.servers(),

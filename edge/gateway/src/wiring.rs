@@ -132,7 +132,7 @@ fn gateway_settings(config: &Config, budgets: &Budgets) -> GatewaySettings {
     let defaults = GatewaySettings::default();
     let limits = config.limits;
     GatewaySettings {
-        request_timeout: limits.request_timeout.unwrap_or(defaults.request_timeout),
+        request_timeout: limits.request_timeout,
         content_bytes_max: budget_totals::capped_content_max(
             config,
             limits
@@ -159,7 +159,10 @@ fn limits(config: &Config) -> Limits {
         ..Limits::default()
     };
     if let Some(time) = config.limits.idle_timeout {
-        limits.idle_timeout = time;
+        limits.set_idle_timeout(time);
+    }
+    if let Some(time) = config.limits.request_timeout {
+        limits.upload_timeout = limits.upload_timeout.max(time);
     }
     if let Some(bytes) = config.limits.head_bytes_max {
         limits.http2.header_list_bytes_max = bytes;

@@ -171,9 +171,13 @@ impl DataPlane for HttpDataPlane {
         let apis = snapshot.iter().flat_map(|it| it.apis().iter());
         let faults = apis.filter_map(|served| {
             let api = &served.api;
-            let fault = match api.lacks_server(listens) {
-                true => ServingFault::NoListener,
-                false => ServingFault::Unreachable(outage(api.backend.endpoints.groups())?),
+            let endpoints = &api.backend.endpoints;
+            let fault = if api.lacks_server(listens) {
+                ServingFault::NoListener
+            } else if let Some(cause) = outage(endpoints.groups()) {
+                ServingFault::Unreachable(cause)
+            } else {
+                ServingFault::Endpoint(endpoints.hidden_failure()?)
             };
             Some((api.id.as_str().to_owned(), fault))
         });

@@ -106,7 +106,7 @@ pub(crate) fn failure_trailers(error: &BodyError) -> Option<HeaderMap> {
     let (code, message) = match error {
         BodyError::Withdrawn => (Code::Unauthenticated, "access was withdrawn"),
         BodyError::RequestTooLarge => (Code::ResourceExhausted, "the request is too large"),
-        BodyError::DeadlineExceeded => (Code::DeadlineExceeded, "the response took too long"),
+        BodyError::DeadlineExceeded(_) => (Code::DeadlineExceeded, "the response took too long"),
         _ => (Code::Unavailable, "the upstream's response is incomplete"),
     };
     add_status(&mut trailers, code, message);

@@ -30,6 +30,7 @@ mod reuse_port;
 pub mod runtime;
 pub mod server;
 pub mod tally;
+pub mod time_limit;
 pub mod timers;
 pub mod tls;
 pub mod trusted_proxies;

@@ -2,11 +2,13 @@
 //!
 //! Like those of the `http` crate, with [`Headers`] that need not become a map.
 
+use std::time::Duration;
+
 use http::{Method, StatusCode, Uri, Version};
 use tidegate_policy::{Headers, is_unusual_name};
 
-use crate::body::Body;
 pub use crate::interim::InterimResponses;
+use crate::{body::Body, time_limit::TimeLimit};
 
 /// A request with a streaming body.
 #[derive(Debug, Default)]
@@ -34,9 +36,18 @@ pub struct RequestParts {
     pub has_unusual_names: bool,
     /// Buffer for interim responses.
     pub interim: InterimResponses,
+    /// Replaces the read timeout of the target that the request is sent to.
+    pub read_timeout: Option<&'static TimeLimit>,
 }
 
 impl RequestParts {
+    /// Returns how long a target with the read timeout `default` may make no progress before its response.
+    pub(crate) fn read_limit(&self, default: Duration) -> TimeLimit {
+        self.read_timeout
+            .copied()
+            .unwrap_or(TimeLimit::response_head(default))
+    }
+
     /// Returns the query as HTTP/1 carries it.
     pub fn raw_query(&self) -> Option<&str> {
         match &self.raw_target {
@@ -83,6 +94,7 @@ impl From<http::Request<Body>> for Request {
                 .any(|name| is_unusual_name(name.as_ref())),
             headers: parts.headers.into(),
             interim: InterimResponses::default(),
+            read_timeout: None,
         };
         Self {
             parts: Box::new(parts),

@@ -43,6 +43,16 @@ impl FromStr for TrustedProxies {
     }
 }
 
+/// Whether an address is loopback or in a private network (RFC 1918, RFC 4193).
+#[must_use]
+#[inline]
+pub fn is_private(address: IpAddr) -> bool {
+    match address.to_canonical() {
+        IpAddr::V4(address) => address.is_loopback() || address.is_private(),
+        IpAddr::V6(address) => address.is_loopback() || address.is_unique_local(),
+    }
+}
+
 impl TrustedProxies {
     /// Whether every IPv4 or every IPv6 address is trusted.
     #[must_use]

@@ -12,8 +12,12 @@ const CODE: &str = "CLIENT_ADDRESS_UNTRUSTED";
 #[test]
 fn deploy_and_doctor_warn_while_an_entitled_edge_trusts_all_clients() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample", "--edges", "0"])?;
-    join(&system, "careful", &["--trusted-proxies", ""])?;
-    join(&system, "open", &["--tags", "public"])?;
+    join(&system, "careful", &[])?;
+    join(
+        &system,
+        "open",
+        &["--tags", "public", "--trusted-proxies", "0.0.0.0/0"],
+    )?;
     assert_eq!(listed(&system, "open")?["trustsAllClients"], true);
     let apply = |step: &str, tag: &str| {
         let file = system.write("shop.yaml", &format!("{}  tags: [{tag}]\n", shop(step)))?;
@@ -49,7 +53,8 @@ fn deploy_and_doctor_warn_while_an_entitled_edge_trusts_all_clients() -> anyhow:
 
 #[test]
 fn a_filter_in_a_shared_policy_group_counts_for_its_apis() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+    let system = System::start(&TIDEGATE, &["--no-sample", "--edges", "0"])?;
+    join(&system, "open", &["--trusted-proxies", "0.0.0.0/0"])?;
     let group = format!(
         "{{apiVersion: tidegate/v1, kind: SharedPolicyGroup, metadata: {{name: Office, id: office}},
           spec: {{apiType: proxy, phase: request, steps: [{FILTER}]}}}}"

@@ -120,7 +120,7 @@ impl PooledClient {
             .await
             .map_err(|error| match error {
                 BodyError::TooLarge { bytes_max } => CallError::TooLarge { bytes_max },
-                BodyError::Timeout => CallError::Timeout,
+                BodyError::UpstreamTimeout(_) => CallError::Timeout,
                 BodyError::Shed(shed) => CallError::Overloaded(shed),
                 other => CallError::Broken(error_chain(&other)),
             })?;
@@ -277,7 +277,7 @@ fn from_upstream_error(error: &UpstreamError, target: &UpstreamTarget) -> CallEr
             CallError::Connect(error_chain(error))
         }
         UpstreamError::Shed(shed) => CallError::Overloaded(*shed),
-        UpstreamError::Timeout(_) => CallError::Timeout,
+        UpstreamError::Timeout(..) => CallError::Timeout,
         UpstreamError::Io(_)
         | UpstreamError::Closed
         | UpstreamError::Protocol(_)

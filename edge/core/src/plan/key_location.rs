@@ -96,7 +96,10 @@ impl ApiKeyLocation {
     pub fn find(&self, request: &ExchangeRequest) -> Option<Text> {
         let header = self.header.as_ref();
         if let Some(value) = header.and_then(|header| request.headers.find(header)) {
-            return Some(Text::from(std::str::from_utf8(value).unwrap_or("")));
+            // Clients such as npm can send a key only as a bearer token.
+            let bearer = (header == Some(&AUTHORIZATION)).then(|| bearer_in_header(request));
+            let whole = || Text::from(std::str::from_utf8(value).unwrap_or(""));
+            return Some(bearer.flatten().unwrap_or_else(whole));
         }
         let parameter = self.parameter.as_deref()?;
         let mut values = request.query.values(parameter);

@@ -29,6 +29,8 @@ fn location(configuration: &serde_json::Value) -> ApiKeyLocation {
 fn the_header_comes_before_the_query_and_a_custom_header_stands_alone() {
     let usual = location(&json!({}));
     let custom = location(&json!({"enableCustomApiKeyHeader": true, "apiKeyHeader": "X-Key"}));
+    let bearer =
+        location(&json!({"enableCustomApiKeyHeader": true, "apiKeyHeader": "Authorization"}));
     let header = Some(("x-gravitee-api-key", "h"));
     for (location, request, expected) in [
         (&usual, request("/", None), None),
@@ -37,6 +39,16 @@ fn the_header_comes_before_the_query_and_a_custom_header_stands_alone() {
         (&usual, request("/?api-key", None), Some("")),
         (&custom, request("/?api-key=q", header), None),
         (&custom, request("/", Some(("x-key", "c"))), Some("c")),
+        (
+            &bearer,
+            request("/", Some(("authorization", "Bearer b"))),
+            Some("b"),
+        ),
+        (
+            &bearer,
+            request("/", Some(("authorization", "b"))),
+            Some("b"),
+        ),
     ] {
         assert_eq!(
             location.find(&request).as_deref(),

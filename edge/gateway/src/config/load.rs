@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use tidegate_edge_core::endpoint::time_limit;
 use tidegate_edge_core::{
     access_log::{AccessLogTarget, SampleRate},
     outbound::OutboundSettings,
@@ -233,7 +234,8 @@ fn limits(raw: &RawConfig) -> Result<HttpLimits, ConfigError> {
     let request_timeout = duration("request-timeout", raw.request_timeout.as_deref())?;
 
     Ok(HttpLimits {
-        request_timeout: request_timeout.map(|time| Some(time).filter(|time| !time.is_zero())),
+        request_timeout: request_timeout
+            .map(|time| if time.is_zero() { time_limit(0) } else { time }),
         idle_timeout: duration("idle-timeout", raw.idle_timeout.as_deref())?,
         head_bytes_max: raw.head_max,
         body_bytes_max: raw.body_max,

@@ -156,8 +156,8 @@ settings! {
         #[arg(long, env = "TIDEGATE_GEOIP_DATABASE", value_name = "FILE")]
         geoip_database: PathBuf;
         /// Proxies whose `X-Forwarded-…` and `Forwarded` headers are trusted: addresses and networks,
-        /// comma-separated, or empty to trust none. If unset, `X-Forwarded-For` is trusted from any
-        /// client.
+        /// comma-separated, or empty to trust none. If unset, loopback and private addresses may
+        /// report a client's address, but no certificate or user.
         #[arg(long, env = "TIDEGATE_TRUSTED_PROXIES", value_name = "NETWORKS")]
         trusted_proxies: String => [List];
         /// IDs of servers, such as `https,kafka`, behind load balancers that use the PROXY protocol,
@@ -183,10 +183,11 @@ settings! {
         /// IDs of the APIs whose endpoint is the console or the portal, comma-separated. No other API gets their cookies.
         #[arg(long, env = "TIDEGATE_CONSOLE_APIS", value_name = "IDS")]
         console_apis: String => [List];
-        /// Timeout from a request to its response head, such as `30s`; `0s` for no limit.
+        /// Longest time from the arrival of a request to its response head, including the upload, such as `5m`. If unset,
+        /// only each API's own timeout applies; message APIs get 30 s. `0s` lifts that too.
         #[arg(long, env = "TIDEGATE_REQUEST_TIMEOUT", value_name = "DURATION")]
-        request_timeout: String = time(GatewaySettings::default().request_timeout.unwrap_or_default());
-        /// Idle timeout of a client connection between requests, such as `60s`.
+        request_timeout: String;
+        /// How long a client may be idle between requests. It may pause an upload or a download as long, and at least 30 s.
         #[arg(long, env = "TIDEGATE_IDLE_TIMEOUT", value_name = "DURATION")]
         idle_timeout: String = time(Limits::default().idle_timeout);
         /// Maximum size of a request head: its target and all headers.

@@ -105,8 +105,8 @@ pub(crate) enum CounterStore {
 /// Limits on HTTP clients. Unset ones use the data plane's defaults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct HttpLimits {
-    /// Time to the response head; `Some(None)` for no limit.
-    pub(crate) request_timeout: Option<Option<Duration>>,
+    /// Time to the response head.
+    pub(crate) request_timeout: Option<Duration>,
     pub(crate) idle_timeout: Option<Duration>,
     pub(crate) head_bytes_max: Option<u32>,
     pub(crate) body_bytes_max: Option<u64>,

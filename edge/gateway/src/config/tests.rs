@@ -127,10 +127,10 @@ fn limits_have_defaults() {
         ..raw()
     };
     let limits = Config::check(&settings("2m", 8192)).unwrap().limits;
-    assert_eq!(limits.request_timeout, Some(Some(Duration::from_secs(120))));
+    assert_eq!(limits.request_timeout, Some(Duration::from_secs(120)));
     assert_eq!(limits.head_bytes_max, Some(8192));
     let endless = Config::check(&settings("0s", 8192)).unwrap().limits;
-    assert_eq!(endless.request_timeout, Some(None));
+    assert_eq!(endless.request_timeout, Some(Duration::from_hours(24)));
     for wrong in [settings("soon", 8192), settings("2m", 10)] {
         assert!(Config::check(&wrong).is_err());
     }

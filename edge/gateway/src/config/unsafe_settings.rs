@@ -1,7 +1,6 @@
 //! The settings that `doctor` advises against.
 
 use tidegate_edge_core::token_rule::TokenRule;
-use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_net::AddressRule;
 use tidegate_proto::sync::v1::UnsafeSetting;
 
@@ -10,15 +9,14 @@ use super::settings::Config;
 impl Config {
     /// Returns those that this edge has, for its node.
     pub(crate) fn unsafe_settings(&self) -> Vec<UnsafeSetting> {
-        let proxies = self.forwarding.trusted.as_ref();
         let all = [
             self.store_dirs
                 .is_none()
                 .then_some(UnsafeSetting::AnyStoreFile),
             (self.token_rule == TokenRule::Any).then_some(UnsafeSetting::AnyTokenServer),
             self.has_open_provider.then_some(UnsafeSetting::AnySecret),
-            proxies
-                .is_some_and(TrustedProxies::contains_all)
+            self.forwarding
+                .trusts_all()
                 .then_some(UnsafeSetting::AnyProxy),
             self.forwarding
                 .fields

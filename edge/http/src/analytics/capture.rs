@@ -177,6 +177,10 @@ impl Capture {
         (captured, body)
     }
 
+    pub(crate) fn has_payloads(&self) -> bool {
+        self.parts.payload
+    }
+
     /// Builds the log from the captured messages.
     pub(crate) fn finish(self, masks: &[Arc<dyn LogMask>]) -> ExchangeLog {
         let masked = |captured: Option<CapturedMessage>| {

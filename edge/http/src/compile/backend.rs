@@ -3,7 +3,11 @@
 use std::time::Duration;
 
 use tidegate_edge_core::endpoint::time_limit;
-use tidegate_model::{api::Api, gateway::Timeouts};
+use tidegate_edge_transport::time_limit::TimeLimit;
+use tidegate_model::{
+    api::{Api, ApiKind, HttpOptions},
+    gateway::Timeouts,
+};
 
 use crate::{
     cors::Cors,
@@ -12,6 +16,13 @@ use crate::{
 
 /// Applies if an endpoint has no read timeout.
 const CALL_TIMEOUT_MAX: Duration = Duration::from_secs(24 * 3600);
+
+/// The request timeout of message APIs, whose endpoints have no timeout that a definition sets.
+pub(crate) const MESSAGE_TIMEOUT: Duration = Duration::from_secs(30);
+
+const EDGE_SETTING: &str = "the edge's --request-timeout";
+pub(super) const RULE_REQUEST_SETTING: &str = "the rule's timeouts.request";
+pub(super) const RULE_ATTEMPT_SETTING: &str = "the rule's timeouts.backendRequest";
 
 /// The endpoints, retries and CORS rules of a route. The request path reads them from its route, never from the API.
 #[derive(Debug, Default)]
@@ -22,10 +33,11 @@ pub struct Backend {
     pub failover: Option<Failover>,
     /// Its CORS rules, if any.
     pub cors: Option<Cors>,
-    /// Its request timeout, unless that is the edge's.
-    pub(crate) timeout: Option<RequestTimeout>,
+    pub(crate) timeout: RequestTimeout,
     /// The longest read timeout of its endpoints.
     pub read_timeout: Duration,
+    /// The longest idle timeout of its endpoints.
+    pub(crate) idle_timeout: Duration,
     pub(crate) response_limits: ResponseLimits,
 }
 
@@ -47,46 +59,61 @@ impl ResponseLimits {
     }
 
     /// Counts from the arrival of the request.
-    pub(crate) fn request(self) -> Option<Duration> {
-        (self.request_ms > 0).then(|| time_limit(self.request_ms))
+    pub(crate) fn request(self) -> Option<TimeLimit> {
+        (self.request_ms > 0)
+            .then(|| TimeLimit::new(RULE_REQUEST_SETTING, time_limit(self.request_ms)))
     }
 
     /// Counts from the start of each call.
-    pub(crate) fn attempt(self) -> Option<Duration> {
-        (self.attempt_ms > 0).then(|| time_limit(self.attempt_ms))
+    pub(crate) fn attempt(self) -> Option<TimeLimit> {
+        (self.attempt_ms > 0)
+            .then(|| TimeLimit::new(RULE_ATTEMPT_SETTING, time_limit(self.attempt_ms)))
     }
 }
 
-/// How the time from a request's arrival to its response head differs from the edge's limit.
-#[derive(Debug, Clone, Copy)]
+/// What limits the time from a request's arrival to its response head. The timeouts of endpoints apply besides.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum RequestTimeout {
-    /// The endpoints may take this long over all attempts, in addition.
+    /// The edge's setting, if it has one.
+    #[default]
+    OfEdge,
+    /// The edge's setting, or else this time.
+    OfEdgeOr(Duration),
+    /// The edge's setting, if it has one, plus this time for all attempts.
     Extended(Duration),
-    /// This limit applies instead.
-    Fixed(Duration),
+    /// The setting of a rule.
+    OfRule(Duration),
 }
 
 impl RequestTimeout {
-    /// Returns the limit on an edge whose own is `default`.
-    pub(crate) fn limit(self, default: Option<Duration>) -> Option<Duration> {
-        match self {
-            Self::Extended(extra) => Some(default?.saturating_add(extra)),
-            Self::Fixed(limit) => Some(limit),
-        }
+    /// Returns the limit on an edge whose setting is `of_edge`.
+    #[inline]
+    pub(crate) fn limit(self, of_edge: Option<Duration>) -> Option<TimeLimit> {
+        Some(match self {
+            Self::OfEdge => TimeLimit::new(EDGE_SETTING, of_edge?),
+            Self::OfEdgeOr(default) => TimeLimit::new(EDGE_SETTING, of_edge.unwrap_or(default)),
+            Self::Extended(extra) => TimeLimit::new(
+                "the sum of the edge's --request-timeout and the timeouts of all attempts",
+                of_edge?.saturating_add(extra),
+            ),
+            Self::OfRule(time) => TimeLimit::new(RULE_REQUEST_SETTING, time),
+        })
     }
 }
 
 impl Backend {
     pub(super) fn new(api: &Api, endpoints: Endpoints, cors: Option<Cors>) -> Self {
-        let read_timeout = longest_read_timeout(api);
+        let read_timeout = longest_timeout(api, |http| http.read_timeout_ms);
         Self {
             endpoints,
             failover: Failover::compile(api.failover.as_ref()),
             cors,
-            timeout: api
-                .kind
-                .is_ai()
-                .then(|| RequestTimeout::Extended(call_timeout(api, read_timeout))),
+            timeout: match api.kind {
+                ApiKind::Message => RequestTimeout::OfEdgeOr(MESSAGE_TIMEOUT),
+                kind if kind.is_ai() => RequestTimeout::Extended(call_timeout(api, read_timeout)),
+                _ => RequestTimeout::OfEdge,
+            },
+            idle_timeout: longest_timeout(api, |http| http.idle_timeout_ms),
             read_timeout,
             response_limits: ResponseLimits::default(),
         }
@@ -100,13 +127,17 @@ impl Backend {
             cors,
             timeout,
             read_timeout: _,
+            idle_timeout: _,
             response_limits: _,
         } = self;
-        !endpoints.needs_exchange() && failover.is_none() && cors.is_none() && timeout.is_none()
+        !endpoints.needs_exchange()
+            && failover.is_none()
+            && cors.is_none()
+            && *timeout == RequestTimeout::OfEdge
     }
 }
 
-fn longest_read_timeout(api: &Api) -> Duration {
+fn longest_timeout(api: &Api, millis: fn(&HttpOptions) -> u32) -> Duration {
     let configurations = api.endpoint_groups.iter().flat_map(|group| {
         let discovered = group
             .discovery()
@@ -119,7 +150,7 @@ fn longest_read_timeout(api: &Api) -> Duration {
     });
     configurations
         .flatten()
-        .map(|configuration| time_limit(configuration.http.read_timeout_ms))
+        .map(|configuration| time_limit(millis(&configuration.http)))
         .max()
         .unwrap_or_default()
 }

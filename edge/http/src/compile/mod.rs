@@ -38,3 +38,4 @@ pub(crate) use self::{
     protected_resource::METADATA_PATH,
     protocol::ApiProtocol,
 };
+pub(crate) use backend::{MESSAGE_TIMEOUT, RequestTimeout};

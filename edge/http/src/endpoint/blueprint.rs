@@ -14,7 +14,10 @@ use tidegate_edge_transport::upstream::{
     TargetError, TargetOptions, TargetPath, TlsOptions, UpstreamTarget,
 };
 
-use super::compiled::{CompiledEndpoint, PropagatedHeaders};
+use super::{
+    compiled::{CompiledEndpoint, PropagatedHeaders},
+    reachability::Reachability,
+};
 
 /// Builds HTTP endpoints.
 #[derive(Debug)]
@@ -80,6 +83,7 @@ impl EndpointFactory for HttpEndpointFactory {
             in_flight: 0.into(),
             provider: None,
             outlier: Outlier::default(),
+            reachability: Reachability::default(),
         })
     }
 }

@@ -27,7 +27,8 @@ use tidegate_model::api::{
 
 use super::{
     CompiledEndpoint, Endpoints, Failover, PropagatedHeaders, blueprint::HttpEndpointFactory,
-    ejector::Ejector, endpoints::Named, provider::Provider, rules::GroupRules, split::Split,
+    ejector::Ejector, endpoints::Named, provider::Provider, reachability::Reachability,
+    rules::GroupRules, split::Split,
 };
 
 /// Builds all groups, omitting endpoints of other tenants.
@@ -103,6 +104,8 @@ pub fn build(
         });
     }
     endpoints.has_discovery = groups.iter().any(|group| group.discovery().is_some());
+    let listed: usize = groups.iter().map(|group| group.endpoints.len()).sum();
+    endpoints.has_alternatives = endpoints.has_discovery || listed > 1;
     endpoints.groups = compiled.into();
     add_rules(&mut endpoints, owner, seed)?;
     Ok(endpoints)
@@ -179,7 +182,7 @@ impl Owner<'_> {
             endpoint: endpoint.into(),
         };
         if let Some(failover) = Failover::compile(self.api.failover.as_ref()) {
-            options.wait_max = options.wait_max.min(failover.slow_call / 2);
+            options.wait_max = options.wait_max.min(failover.slow_call.time / 2);
         }
     }
 }
@@ -320,6 +323,7 @@ fn build_endpoint(
         traffic: Traffic::default(),
         in_flight: 0.into(),
         outlier: Outlier::default(),
+        reachability: Reachability::default(),
     })
 }
 

@@ -16,7 +16,7 @@ use tidegate_edge_core::{
 };
 use tidegate_edge_transport::upstream::{TargetPath, UpstreamReply, UpstreamTarget};
 
-use super::provider::Provider;
+use super::{provider::Provider, reachability::Reachability};
 
 /// Client headers that are forwarded to an endpoint instead of being set by the edge.
 #[derive(Debug, Clone, Copy)]
@@ -50,6 +50,7 @@ pub struct CompiledEndpoint {
     pub(super) in_flight: AtomicU32,
     /// Its failures, if its group ejects endpoints.
     pub(crate) outlier: Outlier,
+    pub(crate) reachability: Reachability,
     /// Present if it serves language models.
     pub(crate) provider: Option<Arc<Provider>>,
 }

@@ -41,6 +41,7 @@ pub struct Endpoints {
     pub(super) split: Option<Box<Split>>,
     pub(super) needs_exchange: bool,
     pub(super) has_discovery: bool,
+    pub(super) has_alternatives: bool,
 }
 
 /// Where one request goes.
@@ -88,6 +89,25 @@ impl Endpoints {
     #[must_use]
     pub fn needs_exchange(&self) -> bool {
         self.needs_exchange
+    }
+
+    /// Whether there may be more than one endpoint.
+    #[inline]
+    pub(crate) fn has_alternatives(&self) -> bool {
+        self.has_alternatives
+    }
+
+    /// Describes an endpoint that accepts no connection, if requests hide that by going to others and no check reports it.
+    #[must_use]
+    pub fn hidden_failure(&self) -> Option<String> {
+        let groups = self.groups.iter().filter(|_| self.has_alternatives);
+        let mut endpoints = groups.flat_map(CompiledGroup::endpoints);
+        let failed = endpoints
+            .find(|endpoint| endpoint.health.is_none() && endpoint.reachability.has_failed())?;
+        Some(format!(
+            "the endpoint {} accepts no connection",
+            failed.name
+        ))
     }
 
     /// The default group's next endpoint.

@@ -8,6 +8,7 @@ use std::{
 
 use ahash::RandomState;
 use parking_lot::Mutex;
+use tidegate_edge_transport::time_limit::TimeLimit;
 use tidegate_model::api::Failover as Definition;
 
 /// Maximum number of circuits, which exist only for callers whose last call failed. At the limit,
@@ -18,13 +19,16 @@ const CIRCUITS_MAX: usize = 10_000;
 /// Minimum interval between sweeps, which scan all circuits under the lock.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
 
+/// A trial call that is a long upload or a long poll must not keep all other calls out.
+const TRIAL_MAX: Duration = Duration::from_secs(60);
+
 /// Failover, shared by all workers.
 #[derive(Debug)]
 pub struct Failover {
     /// Attempts after the first.
     pub retries_max: u32,
     /// Time to the response head after which an attempt has failed.
-    pub slow_call: Duration,
+    pub slow_call: TimeLimit,
     /// Whether each caller has a circuit of its own.
     pub is_per_caller: bool,
     /// Whether a request with a method that is not idempotent is retried only if it was never sent.
@@ -39,14 +43,18 @@ impl Failover {
         let definition = definition.filter(|failover| failover.enabled)?;
         Some(Self {
             retries_max: definition.max_retries,
-            slow_call: millis(definition.slow_call_duration_ms),
+            slow_call: TimeLimit::new(
+                "failover.slowCallDuration",
+                millis(definition.slow_call_duration_ms),
+            ),
             is_per_caller: definition.per_subscription,
             is_idempotent_only: definition.idempotent_only,
             breaker: Breaker {
                 failures_max: definition.max_failures,
                 open_for: millis(definition.open_state_duration_ms),
                 trial_max: millis(definition.slow_call_duration_ms)
-                    .saturating_mul(definition.max_retries.saturating_add(1)),
+                    .saturating_mul(definition.max_retries.saturating_add(1))
+                    .min(TRIAL_MAX),
                 circuits: Mutex::default(),
                 failing: AtomicUsize::new(0),
             },
@@ -54,7 +62,7 @@ impl Failover {
     }
 
     /// Returns settings that repeat any method, and whose circuit never rejects a call.
-    pub(crate) fn without_circuit(retries_max: u32, slow_call: Duration) -> Self {
+    pub(crate) fn without_circuit(retries_max: u32, slow_call: TimeLimit) -> Self {
         Self {
             retries_max,
             slow_call,

@@ -10,6 +10,7 @@ mod ejector;
 mod endpoints;
 mod failover;
 mod provider;
+mod reachability;
 mod rules;
 mod split;
 mod sticky;

@@ -13,6 +13,7 @@ use tidegate_edge_core::{
     endpoint::{BuildError, first_violation, invalid, time_limit},
     node::NodeInfo,
 };
+use tidegate_edge_transport::time_limit::TimeLimit;
 use tidegate_edge_transport::upstream::{
     AltName, ClientIdentity, TargetOptions, TargetOwner, TlsOptions, UpstreamTarget,
     UpstreamVersion, pem_roots,
@@ -31,6 +32,12 @@ const CONNECTIONS_MAX: usize = 16 * 1024;
 
 /// How long a response body or a gRPC request may be silent. A route has no setting for this, and its streams may be watches.
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(3600);
+
+/// How long a backend may make no progress before its response, if neither its rule nor the edge has a timeout.
+pub(crate) static READ_TIMEOUT: TimeLimit = TimeLimit::new(
+    "the default for a rule without timeouts",
+    Duration::from_secs(60),
+);
 
 /// The only group of an upstream, in the form that [`Endpoints`] can share.
 pub(crate) type Groups = [CompiledGroup<HttpEndpointFactory>];
@@ -171,6 +178,9 @@ impl Endpoints {
     pub(crate) fn of_upstream(groups: Arc<Groups>) -> Self {
         Self {
             has_discovery: groups.iter().any(|group| group.discovery().is_some()),
+            has_alternatives: groups
+                .iter()
+                .any(|group| group.discovery().is_some() || group.endpoints().len() > 1),
             needs_exchange: true,
             groups,
             ..Self::default()

@@ -1,13 +1,17 @@
 //! Admits a routed request within the shares of its API, before any plan or flow runs.
 
-use http::Version;
+use http::{Version, header::CONTENT_TYPE};
 use http_body::Body as _;
 use tidegate_edge_transport::{
     body::{Body, STREAM_BUFFER_BYTES},
+    grpc::GrpcProtocol,
     message::Request,
     server::{ConnectionInfo, Reply},
+    time_limit::TimeLimit,
 };
 use tidegate_policy::budget::{ApiShares, Permit, Resource, Shed};
+
+use crate::compile::Backend;
 
 /// What an HTTP/2 upload of unknown length reserves beside its unread window. Most are gRPC calls with one small message.
 const UNSIZED_UPLOAD_BYTES: usize = 16 * 1024;
@@ -24,11 +28,13 @@ struct Held {
 #[inline]
 pub(super) fn admit(
     shares: &ApiShares,
+    backend: &Backend,
     request: &mut Request,
     connection: &ConnectionInfo,
 ) -> Result<Permits, Shed> {
     connection.slot.assign(shares)?;
     shares.check_excess(Resource::Memory)?;
+    allow_grpc_pauses(backend, request);
     let is_upload = request.body.is_long_stream();
     if is_upload {
         if request.body.size_hint().upper().is_none()
@@ -71,5 +77,20 @@ impl Permits {
             }
         }
         reply
+    }
+}
+
+/// Lets a gRPC call pause as long as its response may. A server need not send its head before its first message.
+#[inline]
+fn allow_grpc_pauses(backend: &Backend, request: &mut Request) {
+    if let Body::Http2(body) = &mut request.body
+        && request
+            .parts
+            .headers
+            .find(&CONTENT_TYPE)
+            .and_then(GrpcProtocol::from_content_type)
+            == Some(GrpcProtocol::Native)
+    {
+        body.allow_pause(TimeLimit::response_pause(backend.idle_timeout));
     }
 }

@@ -10,6 +10,7 @@ use tidegate_edge_messages::StreamFailure;
 use tidegate_edge_transport::{
     body::{Body, BodyEnd, BodyObserver},
     server::Reply,
+    time_limit::TimeLimit,
     upstream::TunnelEvent,
 };
 use tidegate_tracer::Span;
@@ -39,6 +40,8 @@ struct OpenExchange {
     /// The outcome at the response head. Only a success can still change.
     outcome: Outcome,
     end: Class,
+    /// The limit that has ended the body or the tunnel.
+    expired: Option<TimeLimit>,
     failure: Option<StreamFailure>,
     counters: Arc<ApiCounters>,
     counted: Option<(Recorder, CountedRequest)>,
@@ -106,6 +109,7 @@ impl Observers<'_> {
         OpenExchange {
             outcome: self.outcome,
             end: Class::default(),
+            expired: None,
             failure: self.failure,
             counters: Arc::clone(self.counters),
             counted: self.recorder.cloned().zip(self.counted),
@@ -151,6 +155,7 @@ impl OpenExchange {
             }
             TunnelEvent::ToClient(bytes) => self.add_response_bytes(bytes),
             TunnelEvent::Withdrawn => self.end = Class::WITHDRAWN,
+            TunnelEvent::TimedOut(limit) => self.expired = Some(limit),
             _ if !is_websocket => {}
             TunnelEvent::UpstreamAborted => self.end = Class::UPSTREAM_ABORTED,
             TunnelEvent::UpstreamFailed => self.end = Class::WEBSOCKET_FAILED,
@@ -170,7 +175,14 @@ impl BodyObserver for OpenExchange {
         self.add_response_bytes(data.len() as u64);
     }
 
+    fn client_timed_out(&mut self, limit: TimeLimit) {
+        self.expired = Some(limit);
+    }
+
     fn end(mut self: Box<Self>, end: BodyEnd<'_>) {
+        if let BodyEnd::Failed(error) = end {
+            self.expired = error.time_limit();
+        }
         self.end = Class::of_end(end);
         // Leaving is how a client ends an event stream.
         if self.is_connection && self.end.outcome == Outcome::Abandoned {
@@ -208,7 +220,10 @@ impl Drop for OpenExchange {
             record.error_key = error_key.map(str::to_owned).or(record.error_key.take());
             let message =
                 failure.and_then(|failure| failure.cause.as_deref().or(failure.message.as_deref()));
-            record.error_message = message.map(str::to_owned).or(record.error_message.take());
+            let message = message
+                .map(str::to_owned)
+                .or_else(|| Some(self.expired?.to_string()));
+            record.error_message = message.or(record.error_message.take());
         };
         let emit = |mut pending: PendingRecord| {
             complete(&mut pending.record);
@@ -221,7 +236,8 @@ impl Drop for OpenExchange {
                 record
             }
             Some(OpenRecord::Short(short))
-                if matches!(outcome, Outcome::Failed | Outcome::Rejected) =>
+                if matches!(outcome, Outcome::Failed | Outcome::Rejected)
+                    || self.expired.is_some() =>
             {
                 emit(short.into_pending())
             }

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use http::{HeaderValue, StatusCode, header::CONTENT_TYPE};
 use tidegate_edge_core::{causes::error_chain, error_keys};
-use tidegate_edge_transport::{body::BodyError, upstream::UpstreamError};
+use tidegate_edge_transport::{body::BodyError, time_limit::TimeLimit, upstream::UpstreamError};
 use tidegate_expression::Text;
 use tidegate_policy::{BodyLimit, Failure};
 
@@ -55,9 +55,9 @@ pub(super) fn invalid_uri() -> Box<Failure> {
 }
 
 /// The failure of a request whose response did not begin in time.
-pub(super) fn request_timeout() -> Box<Failure> {
+pub(super) fn request_timeout(limit: TimeLimit) -> Box<Failure> {
     let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT).with_key(error_keys::REQUEST_TIMEOUT);
-    Box::new(failure.with_message("Request timeout"))
+    Box::new(failure.with_message("Request timeout").with_cause(limit))
 }
 
 pub(super) fn ambiguous_content() -> Box<Failure> {
@@ -99,12 +99,13 @@ pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Fail
         BodyError::TooLarge { .. } | BodyError::RequestTooLarge => too_large(limit),
         BodyError::Shed(shed) => (*shed).into(),
         BodyError::Withdrawn => withdrawn(),
-        BodyError::Timeout | BodyError::DeadlineExceeded => {
+        BodyError::ClientTimeout(_) | BodyError::DeadlineExceeded(_) => {
             Failure::new(StatusCode::REQUEST_TIMEOUT)
         }
         BodyError::Malformed(_) => Failure::new(StatusCode::BAD_REQUEST),
         BodyError::ClientAborted
         | BodyError::UpstreamAborted
+        | BodyError::UpstreamTimeout(_)
         | BodyError::Http2(_)
         | BodyError::Io(_) => {
             Failure::new(client_closed_request()).with_key(error_keys::CLIENT_ABORTED)
@@ -116,7 +117,9 @@ pub(super) fn body_failure(error: &BodyError, limit: Option<&BodyLimit>) -> Fail
 pub(super) fn response_failure(error: BodyError) -> Box<Failure> {
     match error {
         BodyError::Shed(shed) => shed.into(),
-        BodyError::DeadlineExceeded => request_timeout(),
+        BodyError::DeadlineExceeded(limit) | BodyError::UpstreamTimeout(limit) => {
+            request_timeout(limit)
+        }
         BodyError::RequestTooLarge => Box::new(too_large(None)),
         error => Box::new(connection_error().with_cause(error)),
     }

@@ -9,10 +9,10 @@
 //! - An API qualifies when it is compiled (`CompiledApi::passthrough_plan`) if it has exactly one plan, keyless and without
 //!   a selection rule, and no flows, required flow match, CORS, failover, path mappings, response templates, message
 //!   logging, deprecation, followed redirects or propagated client host.
-//! - A request to it takes the fast path unless the edge has an access log, organisation flows or forwarded headers to add,
-//!   or the request has `Upgrade`, a look-alike header name, or a client certificate that only a subscription trusts.
-//! - The parsed head is changed in place, and sent on a pooled connection of the same worker, under the request timeout.
-//!   Both bodies stream.
+//! - A request to it takes the fast path unless the edge has an access log, organisation flows or `X-Forwarded-Prefix` to add,
+//!   or the request is a `COPY` or `MOVE`, or has `Upgrade`, a look-alike header name, or a client certificate that only a subscription trusts.
+//! - The parsed head is changed in place, and sent on a pooled connection of the same worker. Both bodies stream.
+//! - If no connection is made and the API has other endpoints, the full path takes the request over.
 
 use std::{
     net::IpAddr,
@@ -36,13 +36,13 @@ use tidegate_edge_core::{
     plan::CompiledPlan,
 };
 use tidegate_edge_transport::{
-    body::Body,
+    body::{Body, RecordedBody},
     message::{Request, RequestParts, Response},
     server::{ConnectionInfo, Reply},
-    upstream::{UpstreamVersion, upstream_target},
+    upstream::{UpstreamError, UpstreamVersion, upstream_target},
 };
 use tidegate_model::api::HTTP_PROXY;
-use tidegate_policy::{Failure, Headers};
+use tidegate_policy::{Failure, Headers, Services};
 
 use super::{
     Gateway,
@@ -55,6 +55,7 @@ use super::{
         client_closed_request, invalid_uri, no_endpoint, request_timeout, upstream_failure,
     },
     gateway::Arrival,
+    location::{ClientUrl, has_destination, map_location},
     open_streams::Access,
     outcome::{Class, status},
     pipeline::RequestPipeline,
@@ -65,7 +66,7 @@ use super::{
 };
 use crate::{
     endpoint::SelectedEndpoint,
-    forwarded_headers::{filter_trailers, remove_shadowing},
+    forwarded_headers::{Hop, filter_trailers, remove_shadowing},
     metrics::ApiCounters,
     routing::path_info,
 };
@@ -90,6 +91,8 @@ pub(super) struct FastPath<'a> {
     /// The time to the endpoint's response head, or to its failure.
     endpoint_time: Option<Duration>,
     upload: Option<Rc<Upload>>,
+    /// Whether the endpoint has certainly not seen the request, and another may accept it.
+    is_unsent: bool,
     has_responded: bool,
 }
 
@@ -116,6 +119,34 @@ impl CorrelationHeaders {
     }
 }
 
+/// What is needed to give a request to the full path, as long as nothing of its body has been read.
+struct SpareRequest {
+    parts: Box<RequestParts>,
+    body: Option<Rc<RecordedBody>>,
+}
+
+impl SpareRequest {
+    fn of(parts: &RequestParts, body: &mut Body, services: &Services) -> Self {
+        let mut recorded = None;
+        if !matches!(body, Body::Empty) {
+            let kept =
+                recorded.insert(RecordedBody::new(std::mem::take(body), 0, &services.shares));
+            *body = kept.restart().unwrap_or_default();
+        }
+        Self {
+            parts: Box::new(parts.clone()),
+            body: recorded,
+        }
+    }
+
+    fn into_request(self) -> Option<Request> {
+        Some(Request {
+            parts: self.parts,
+            body: self.body.map_or(Some(Body::Empty), |body| body.restart())?,
+        })
+    }
+}
+
 impl<'a> FastPath<'a> {
     /// Takes the fast path if no flow, rule, log or trace of the API, the organisation or the edge needs
     /// the request. Otherwise the request is unchanged.
@@ -137,13 +168,13 @@ impl<'a> FastPath<'a> {
             .filter(|_| !is_restricted)?;
         let is_observed = gateway.access_log.is_some() || !route.snapshot.platform().is_empty();
         let is_traced = gateway.tracing(&route.served.api).is_some();
-        let sends_forwarded = !gateway.context.settings.forwarding.fields.is_empty();
         // Look-alike header names are checked on the full path.
         if is_observed
             || is_traced
-            || sends_forwarded
+            || gateway.context.settings.forwarding.needs_exchange()
             || route.backend.endpoints.is_warming()
             || parts.has_unusual_names
+            || has_destination(&parts.method)
             || parts.headers.find(&UPGRADE).is_some()
         {
             return None;
@@ -165,17 +196,26 @@ impl<'a> FastPath<'a> {
             endpoint: None,
             endpoint_time: None,
             upload: recorder.and_then(|_| Upload::tap(body)),
+            is_unsent: false,
             has_responded: false,
         })
     }
 
-    /// Forwards the request and returns the response.
-    pub(super) async fn run(mut self, request: Request) -> Reply {
+    /// Forwards the request and returns the response, or the request if the full path must find another endpoint.
+    pub(super) async fn run(mut self, request: Request) -> Result<Reply, Request> {
         let Request {
             mut parts,
             mut body,
         } = request;
         self.watch(&mut body);
+        let has_alternatives = self.route.backend.endpoints.has_alternatives();
+        let spare = has_alternatives.then(|| {
+            SpareRequest::of(
+                &parts,
+                &mut body,
+                self.route.services(&self.gateway.services),
+            )
+        });
         let result = {
             let forwarding_call = pin!(self.forward(&mut parts, body));
             AssertUnwindSafe(forwarding_call).catch_unwind().await
@@ -189,17 +229,42 @@ impl<'a> FastPath<'a> {
                 observers.follow(&mut reply, self.method == Method::HEAD, || {
                     self.short_record(status)
                 });
-                return reply;
+                return Ok(reply);
             }
             Ok(Err(failure)) => Some(failure),
             Err(_panic) => None,
         };
+        if let Some(mut request) = spare
+            .filter(|_| self.is_unsent)
+            .and_then(SpareRequest::into_request)
+        {
+            self.restore_host(&mut request.parts);
+            self.has_responded = true;
+            return Err(request);
+        }
+        self.restore_host(&mut parts);
+        self.target.get_or_insert_with(|| parts.uri.clone());
+        // Boxed to keep every exchange's future small.
+        Ok(Box::pin(self.fail(parts, failure)).await)
+    }
+
+    fn restore_host(&self, parts: &mut RequestParts) {
         if let Some(Ok(host)) = self.host.clone().map(HeaderValue::from_maybe_shared) {
             parts.headers.set(HOST, host);
         }
-        self.target.get_or_insert_with(|| parts.uri.clone());
-        // Boxed to keep every exchange's future small.
-        Box::pin(self.fail(parts, failure)).await
+    }
+
+    #[inline]
+    fn hop(&self) -> Hop<'_> {
+        Hop {
+            peer: self.connection.remote.ip(),
+            scheme: self.connection.tls.as_ref().map_or("http", |_| "https"),
+            host: self
+                .host
+                .as_deref()
+                .and_then(|host| std::str::from_utf8(host).ok()),
+            version: self.version,
+        }
     }
 
     /// Makes a long body end when the plan is closed.
@@ -219,18 +284,27 @@ impl<'a> FastPath<'a> {
         body: Body,
     ) -> Result<(Box<Response>, Duration), Box<Failure>> {
         let (gateway, correlation) = (self.gateway, &self.correlation);
+        let forwarding = &gateway.context.settings.forwarding;
         let endpoints = &self.route.backend.endpoints;
         let endpoint = gateway.random(|random| endpoints.next(random));
         let endpoint = endpoint.ok_or_else(no_endpoint)?;
+        if endpoints.has_alternatives() && endpoint.reachability.is_skipped() {
+            self.is_unsent = true;
+            return Err(no_endpoint());
+        }
         let path = path_info(self.route.context_path, parts.uri.path());
         let target = upstream_target(&endpoint.path, path, parts.raw_query());
         let (uri, raw_target) = target.ok_or_else(invalid_uri)?;
         self.target = Some(std::mem::replace(&mut parts.uri, uri));
         parts.raw_target = raw_target;
-        let endpoint = &*self.endpoint.insert(endpoint);
+        self.endpoint = Some(endpoint);
+        let endpoint = self.endpoint.as_ref().ok_or_else(no_endpoint)?;
         parts.version = Version::HTTP_11;
         correlation.ids.write(&mut parts.headers);
         apply_endpoint_headers(&mut parts.headers, endpoint);
+        if !forwarding.fields.is_empty() {
+            forwarding.add_headers(self.hop(), &mut parts.headers);
+        }
         if !endpoint.headers.is_empty() {
             remove_shadowing(&mut parts.headers, &[]);
         }
@@ -238,26 +312,39 @@ impl<'a> FastPath<'a> {
         let body = filter_trailers(body, &parts.headers, None, version);
         // HTTP/2 consumes the head, but rendering a failure may need it.
         let is_consumed = version == UpstreamVersion::Http2;
-        let saved = is_consumed.then(|| parts.clone());
+        let mut saved = is_consumed.then(|| parts.clone());
         let sent = {
             let sending = pin!(gateway.pools.send_parts(&endpoint.target, parts, body));
-            with_timeout(gateway.context.settings.request_timeout, sending).await
+            with_timeout(
+                self.route
+                    .backend
+                    .timeout
+                    .limit(gateway.context.settings.request_timeout),
+                sending,
+            )
+            .await
         };
         let elapsed = self.started.elapsed();
         self.endpoint_time = Some(elapsed);
         let reply = match sent {
-            Ok(Ok(reply)) => Ok(reply),
+            Ok(Ok(reply)) => {
+                endpoint.reachability.record(None);
+                Ok(reply)
+            }
             Ok(Err(error)) => {
+                endpoint.reachability.record(Some(&error));
+                self.is_unsent =
+                    error.is_connect_failure() && !matches!(error, UpstreamError::Shed(_));
                 gateway.metrics.upstream_failed(&error);
                 Err(upstream_failure(&error, None))
             }
-            Err(_elapsed) => Err(request_timeout()),
+            Err(limit) => Err(request_timeout(limit)),
         };
         let status = reply.as_ref().ok().map(|reply| reply.response.status);
         let worker = gateway.metrics.number();
         endpoint.traffic.count(worker, status, elapsed);
         if reply.is_err()
-            && let Some(saved) = saved
+            && let Some(saved) = saved.take()
         {
             *parts = saved;
         }
@@ -266,7 +353,16 @@ impl<'a> FastPath<'a> {
             Some(Access::anonymous(self.route.info, self.plan))
         })?;
         let headers = &mut response.headers;
-        let forwarding = &gateway.context.settings.forwarding;
+        if response.status != StatusCode::OK {
+            let (hop, path) = (self.hop(), self.target.as_ref().map_or("", Uri::path));
+            let client = ClientUrl {
+                scheme: hop.scheme,
+                headers: &saved.as_ref().unwrap_or(parts).headers,
+                host: hop.host.unwrap_or_default(),
+                path_info: path_info(self.route.context_path, path),
+            };
+            map_location(headers, self.route, endpoint, &client);
+        }
         correlation
             .ids
             .write_response(headers, forwarding.endpoint_ids);

@@ -114,7 +114,12 @@ impl Gateway {
             analytics: analytics.clone(),
             message_bytes_max: usize::try_from(context.settings.content_bytes_max)
                 .unwrap_or(usize::MAX),
-            request_timeout: context.settings.request_timeout,
+            request_timeout: Some(
+                context
+                    .settings
+                    .request_timeout
+                    .unwrap_or(crate::compile::MESSAGE_TIMEOUT),
+            ),
         });
         Self {
             messages,

@@ -2,15 +2,11 @@
 
 use std::{borrow::Cow, rc::Rc};
 
-use http::{
-    StatusCode,
-    header::{CONTENT_TYPE, HOST},
-};
+use http::{StatusCode, header::HOST};
 use tidegate_edge_core::error_keys::{ROUTE_REQUEST_AMBIGUOUS, ROUTE_REQUEST_RESERVED};
 use tidegate_edge_transport::{
-    body::Body,
-    grpc::{Code, GrpcProtocol},
-    message::{Request, RequestParts},
+    grpc::Code,
+    message::RequestParts,
     server::{ConnectionInfo, GatewayPort},
 };
 use tidegate_model::validate::without_port;
@@ -27,7 +23,6 @@ use crate::{
         gateways::{CompiledRule, MatchInput, RuleApi, Unmatched},
         rule::Choice,
     },
-    endpoint::upstream::IDLE_TIMEOUT,
     error_response::{self, Unrouted},
 };
 
@@ -106,16 +101,6 @@ impl<'s> Matched<'s> {
             Some(choice) => Box::new(Routed::new(self.rule, choice, self.prefix_len, self.port)),
             None => Box::new(Denied::new(self.rule)),
         }
-    }
-}
-
-/// Lets a gRPC call pause as long as its response may. A server need not send its head before its first message.
-pub(super) fn allow_pauses(request: &mut Request) {
-    let content_type = request.parts.headers.find(&CONTENT_TYPE);
-    if let Body::Http2(body) = &mut request.body
-        && content_type.and_then(GrpcProtocol::from_content_type) == Some(GrpcProtocol::Native)
-    {
-        body.set_idle_timeout(IDLE_TIMEOUT);
     }
 }
 

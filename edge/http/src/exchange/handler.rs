@@ -4,21 +4,14 @@ use std::{panic::AssertUnwindSafe, pin::pin, rc::Rc};
 
 use futures::{FutureExt as _, future::LocalBoxFuture};
 use http::Method;
-use tidegate_edge_core::analytics::Dimensions;
 use tidegate_edge_transport::{
     message::{Request, RequestParts},
     server::{ConnectionInfo, GatewayPort, Handler, Rejection, Reply},
 };
-use tidegate_policy::{
-    Failure,
-    budget::{Budgets, Shed},
-};
+use tidegate_policy::budget::{Budgets, Shed};
 
 use super::{
-    access_record::{PendingRecord, RequestSummary},
     acme_challenge, admission,
-    collection::Completion,
-    ending::Observers,
     fast_path::FastPath,
     gateway::{Arrival, Gateway},
     gateway_request::{self, Matched},
@@ -26,16 +19,12 @@ use super::{
     llm::Llm,
     mcp::{self, Mcp},
     messages::Messages,
-    outcome::Class,
     pipeline::{InFlight, RequestPipeline, TraceOutcome, TraceSink},
     protocol::{AnyProtocol, Proxy},
-    transaction_ids, webhooks,
+    webhooks,
     worker_snapshot::{Route, WorkerSnapshot},
 };
-use crate::{
-    compile::ApiProtocol,
-    error_response::{self, Unrouted},
-};
+use crate::{compile::ApiProtocol, error_response};
 
 /// Returns the protocol of a request. `Proxy` has no state, so its box allocates nothing.
 #[inline]
@@ -70,6 +59,15 @@ impl Handler for Gateway {
 
     fn rejected(&self, reason: Rejection) {
         self.metrics.rejected(reason);
+    }
+
+    fn rejected_request(
+        &self,
+        reason: Rejection,
+        request: &RequestParts,
+        connection: &ConnectionInfo,
+    ) {
+        self.record_rejection(reason, request, connection);
     }
 
     fn connection_changed(&self, opened: bool) {
@@ -121,7 +119,7 @@ impl Gateway {
         };
         forwarding.remove_console_cookies(&mut request.parts.headers, route.info);
         let shares = &route.services(&self.services).shares;
-        let permits = match admission::admit(shares, &mut request, connection) {
+        let permits = match admission::admit(shares, route.backend, &mut request, connection) {
             Ok(permits) => permits,
             // Boxed to keep every exchange's future small.
             Err(shed) => {
@@ -130,7 +128,10 @@ impl Gateway {
         };
         if let Some(fast_path) = FastPath::begin(self, &snapshot, &route, &mut request, connection)
         {
-            return permits.hold_for(fast_path.run(request).await);
+            request = match fast_path.run(request).await {
+                Ok(reply) => return permits.hold_for(reply),
+                Err(unsent) => unsent,
+            };
         }
         let is_head = request.parts.method == Method::HEAD;
         let protocol = protocol_of(&route, connection);
@@ -173,11 +174,10 @@ impl Gateway {
                 }
             };
             let (route, protocol) = (&matched.route(), matched.protocol());
-            gateway_request::allow_pauses(&mut request);
             let forwarding = &self.context.settings.forwarding;
             forwarding.remove_console_cookies(&mut request.parts.headers, route.info);
             let shares = &route.services(&self.services).shares;
-            let admitted = admission::admit(shares, &mut request, connection);
+            let admitted = admission::admit(shares, route.backend, &mut request, connection);
             let is_head = request.parts.method == Method::HEAD;
             let mut in_flight =
                 InFlight::begin(self, &snapshot, route, protocol, request, connection);
@@ -231,71 +231,5 @@ impl Gateway {
         let mut in_flight = InFlight::begin(self, snapshot, route, protocol, request, connection);
         in_flight.pipeline().shed(shed).await;
         in_flight.finish(is_head)
-    }
-
-    /// Records the response to a request that reaches no API.
-    fn unrouted(
-        &self,
-        Unrouted {
-            status,
-            mut response,
-        }: Unrouted,
-        failure: Option<&Failure>,
-        request: &RequestParts,
-        connection: &ConnectionInfo,
-    ) -> Reply {
-        let arrival = Arrival::now();
-        let headers = &mut response.headers;
-        let ids = transaction_ids::TransactionIds::of(&request.headers, &self.ids);
-        ids.write(headers);
-        let latency = arrival.instant.elapsed();
-        self.metrics.record_response(&self.no_api, status, latency);
-        let mut reply = Reply::Response(response);
-        let is_head = request.method == Method::HEAD;
-        let outcome = Class::UNMATCHED.outcome;
-        let error_key = failure.and_then(|it| it.key.as_deref());
-        let counted = self.analytics.as_ref().map(|recorder| {
-            let completion = Completion {
-                dimensions: Dimensions {
-                    status: status.as_u16(),
-                    error_key: error_key.unwrap_or_default(),
-                    ..Dimensions::default()
-                },
-                outcome,
-                started: arrival.instant,
-                latency,
-                now_ms: arrival.timestamp_ms,
-                upload: None,
-                has_content: false,
-            };
-            completion.count(recorder)
-        });
-        let log = self.access_log.as_ref();
-        let pending = (log.is_some() || counted.as_ref().is_some_and(|counted| counted.is_sampled))
-            .then(|| {
-                let mut record = RequestSummary::of(request).unrouted(
-                    status,
-                    &ids,
-                    connection,
-                    &self.context.node,
-                    arrival,
-                );
-                record.error_key = error_key.map(str::to_owned);
-                record.error_message = failure
-                    .and_then(|it| it.cause.as_deref())
-                    .map(str::to_owned);
-                PendingRecord::new(record, log, &self.metrics)
-            });
-        let observers = Observers {
-            outcome,
-            counters: &self.no_api,
-            recorder: self.analytics.as_ref(),
-            counted,
-            span: None,
-            pending,
-            failure: None,
-        };
-        observers.follow(&mut reply, is_head, || None);
-        reply
     }
 }

@@ -113,9 +113,12 @@ impl Class {
             BodyEnd::Trailers(trailers) => trailers
                 .get(&GRPC_STATUS)
                 .map_or_else(Self::default, |code| Self::of_grpc_status(code.as_bytes())),
-            BodyEnd::Abandoned | BodyEnd::Failed(BodyError::ClientAborted) => Self::CLIENT_ABORTED,
+            BodyEnd::Abandoned
+            | BodyEnd::Failed(BodyError::ClientAborted | BodyError::ClientTimeout(_)) => {
+                Self::CLIENT_ABORTED
+            }
             BodyEnd::Failed(BodyError::Withdrawn) => Self::WITHDRAWN,
-            BodyEnd::Failed(BodyError::DeadlineExceeded) => {
+            BodyEnd::Failed(BodyError::DeadlineExceeded(_) | BodyError::UpstreamTimeout(_)) => {
                 Self::new(Outcome::Failed, error_keys::REQUEST_TIMEOUT)
             }
             BodyEnd::Failed(BodyError::RequestTooLarge) => {

@@ -161,6 +161,18 @@ pub(super) struct EnteredFlows<'a> {
 }
 
 impl EnteredFlows<'_> {
+    /// Whether a step of them may read the body of the response.
+    #[inline]
+    pub(super) fn reads_response(&self) -> bool {
+        [self.platform, self.plan, self.api]
+            .into_iter()
+            .any(|(flows, entered)| {
+                entered
+                    .iter()
+                    .any(|position| flows.needs(position).response_content)
+            })
+    }
+
     /// Fails if the API requires a matching flow, and none has matched.
     #[inline]
     pub(super) fn require_match(&self) -> Result<(), Box<Failure>> {

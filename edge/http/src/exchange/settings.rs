@@ -13,7 +13,7 @@ use crate::{LiveConfig, forwarded_headers::Forwarding, metrics::WorkerMetrics};
 /// Settings for all requests of a worker.
 #[derive(Debug, Clone)]
 pub struct GatewaySettings {
-    /// Time from arrival to the response head; `None` for no limit.
+    /// Time from arrival to the response head, if the operator limits it.
     pub request_timeout: Option<Duration>,
     /// Largest body kept in memory for a step that reads or changes it.
     pub content_bytes_max: u64,
@@ -36,8 +36,7 @@ pub struct GatewaySettings {
 impl Default for GatewaySettings {
     fn default() -> Self {
         Self {
-            // Gravitee's default for v4 APIs.
-            request_timeout: Some(Duration::from_millis(30_000)),
+            request_timeout: None,
             content_bytes_max: 10 * 1024 * 1024,
             forwarding: Forwarding::default(),
             https_redirect_port: None,

@@ -4,20 +4,15 @@ use std::{
     future::{Future, poll_fn},
     pin::Pin,
     task::Poll,
-    time::Duration,
 };
 
-use tidegate_edge_transport::timers::Deadline;
+use tidegate_edge_transport::{time_limit::TimeLimit, timers::Deadline};
 
-/// The timeout expired.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Elapsed;
-
-/// Runs `future` for at most `limit`, give or take a tick of the timers.
+/// Runs `future` for at most `limit`, give or take a tick of the timers. The error is that limit.
 pub(super) async fn with_timeout<F: Future>(
-    limit: Option<Duration>,
+    limit: Option<TimeLimit>,
     mut future: Pin<&mut F>,
-) -> Result<F::Output, Elapsed> {
+) -> Result<F::Output, TimeLimit> {
     let Some(limit) = limit else {
         return Ok(future.await);
     };
@@ -28,10 +23,10 @@ pub(super) async fn with_timeout<F: Future>(
         Poll::Pending => {
             let deadline = deadline.get_or_insert_with(|| {
                 let deadline = Deadline::new();
-                deadline.arm(limit);
+                deadline.arm(limit.time);
                 deadline
             });
-            deadline.poll_expired(cx).map(|()| Err(Elapsed))
+            deadline.poll_expired(cx).map(|()| Err(limit))
         }
     })
     .await

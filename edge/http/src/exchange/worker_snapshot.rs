@@ -143,6 +143,17 @@ impl WorkerSnapshot {
         self.route_at(found.target as usize, found.context_path)
     }
 
+    /// As [`Self::route`], without the check of other interpretations. Use it only for records.
+    pub(super) fn route_by_prefix(
+        &self,
+        request: &RequestParts,
+        server_id: &str,
+    ) -> Option<Route<'_>> {
+        let router = self.snapshot.as_deref()?.routers().for_server(server_id);
+        let found = router.find(request.headers.find_text(&HOST), request.uri.path())?;
+        self.route_at(found.target as usize, found.context_path)
+    }
+
     /// Returns the route to an API for a webhook or the rule of a Route, which have no context path.
     pub(super) fn route_to(&self, api: &str) -> Option<Route<'_>> {
         self.route_at(self.snapshot.as_ref()?.position(api)?, "/")

@@ -3,21 +3,19 @@
 use std::net::{IpAddr, SocketAddr};
 
 use http::header::FORWARDED;
-use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_policy::Headers;
 
 use super::fields::X_FORWARDED_FOR;
-
-/// Returns the first address of `X-Forwarded-For`, unverified.
-pub(super) fn claimed(request: &Headers) -> Option<IpAddr> {
-    address(request.find_text(&X_FORWARDED_FOR)?.split(',').next()?)
-}
 
 /// Returns the nearest address that is not a trusted proxy; that client could have forged anything
 /// beyond it.
 ///
 /// Reads `X-Forwarded-For`, or `Forwarded` (RFC 7239) only in its absence.
-pub(super) fn last_untrusted(trusted: &TrustedProxies, request: &Headers, peer: IpAddr) -> IpAddr {
+pub(super) fn last_untrusted(
+    is_trusted: impl Fn(IpAddr) -> bool,
+    request: &Headers,
+    peer: IpAddr,
+) -> IpAddr {
     let values = |name| {
         let values = request.get_all(name).iter();
         values.filter_map(|value| value.to_str().ok()).rev()
@@ -25,7 +23,7 @@ pub(super) fn last_untrusted(trusted: &TrustedProxies, request: &Headers, peer: 
     let mut client = peer;
     let mut follow = |hop: Option<IpAddr>| {
         client = hop?;
-        trusted.contains(client).then_some(())
+        is_trusted(client).then_some(())
     };
     if request.find(&X_FORWARDED_FOR).is_some() {
         let mut hops = values(&X_FORWARDED_FOR).flat_map(|value| value.rsplit(','));

@@ -73,7 +73,32 @@ impl FromStr for ForwardedField {
     }
 }
 
+/// How a request has reached the edge.
+#[derive(Clone, Copy)]
+pub(crate) struct Hop<'a> {
+    pub(crate) peer: IpAddr,
+    pub(crate) scheme: &'static str,
+    pub(crate) host: Option<&'a str>,
+    pub(crate) version: Version,
+}
+
+impl<'a> Hop<'a> {
+    pub(crate) fn of(request: &'a ExchangeRequest, peer: IpAddr) -> Self {
+        Self {
+            peer,
+            scheme: request.scheme,
+            host: request.authority.as_ref().map(Authority::as_str),
+            version: request.version,
+        }
+    }
+}
+
 impl Forwarding {
+    /// Whether it adds a header that steps can change, so that the fast path cannot.
+    pub(crate) fn needs_exchange(&self) -> bool {
+        self.fields.contains(&ForwardedField::Prefix)
+    }
+
     /// Sets `X-Forwarded-Prefix`, if enabled, for the API's steps and the endpoint.
     pub(crate) fn add_prefix_header(&self, request: &mut ExchangeRequest) {
         if self.fields.contains(&ForwardedField::Prefix)
@@ -83,10 +108,10 @@ impl Forwarding {
         }
     }
 
-    /// Adds the enabled forwarded headers to an upstream request that arrived from `peer`. Existing
-    /// values from proxies are trusted here.
-    pub(crate) fn add_headers(&self, request: &ExchangeRequest, peer: IpAddr, call: &mut Headers) {
-        Self::add_fields(&self.fields, request, peer, call);
+    /// Adds the enabled forwarded headers to an upstream request. Existing values from proxies are trusted here.
+    #[inline]
+    pub(crate) fn add_headers(&self, hop: Hop<'_>, call: &mut Headers) {
+        Self::add_fields(&self.fields, hop, call);
     }
 
     /// Adds the headers that the backend of a route always gets, unless [`Self::add_headers`] will.
@@ -94,19 +119,14 @@ impl Forwarding {
         let mut headers = std::mem::take(&mut request.headers);
         for field in [ForwardedField::For, ForwardedField::Proto] {
             if !self.fields.contains(&field) {
-                Self::add_fields(&[field], request, peer, &mut headers);
+                Self::add_fields(&[field], Hop::of(request, peer), &mut headers);
             }
         }
         request.headers = headers;
     }
 
     #[inline]
-    fn add_fields(
-        fields: &[ForwardedField],
-        request: &ExchangeRequest,
-        peer: IpAddr,
-        call: &mut Headers,
-    ) {
+    fn add_fields(fields: &[ForwardedField], hop: Hop<'_>, call: &mut Headers) {
         for field in fields {
             let name = field.name();
             let value = match field {
@@ -117,16 +137,16 @@ impl Forwarding {
                 {
                     continue;
                 }
-                ForwardedField::Proto => request.scheme.to_owned(),
-                ForwardedField::Host => match &request.authority {
-                    Some(authority) => authority.as_str().to_owned(),
+                ForwardedField::Proto => hop.scheme.to_owned(),
+                ForwardedField::Host => match hop.host {
+                    Some(host) => host.to_owned(),
                     None => continue,
                 },
-                ForwardedField::Port => port(request).to_string(),
-                ForwardedField::For => appended(call, &name, &peer.to_canonical().to_string()),
-                ForwardedField::Forwarded => appended(call, &name, &element(request, peer)),
+                ForwardedField::Port => port(hop, call).to_string(),
+                ForwardedField::For => appended(call, &name, &hop.peer.to_canonical().to_string()),
+                ForwardedField::Forwarded => appended(call, &name, &element(hop)),
                 ForwardedField::Via => {
-                    let version = match request.version {
+                    let version = match hop.version {
                         Version::HTTP_10 => "1.0",
                         Version::HTTP_2 => "2",
                         _ => "1.1",
@@ -142,9 +162,16 @@ impl Forwarding {
 }
 
 /// Returns the port that the client requested, which may differ from the listening port.
-fn port(request: &ExchangeRequest) -> u16 {
-    let named = request.authority.as_ref().and_then(Authority::port_u16);
-    named.unwrap_or(if request.scheme == "https" { 443 } else { 80 })
+fn port(hop: Hop<'_>, call: &Headers) -> u16 {
+    // A proxy that ends TLS often reports the scheme, but no port.
+    let first = |field: ForwardedField| call.find_text(&field.name())?.split(',').next();
+    let host = first(ForwardedField::Host).or(hop.host);
+    let named = host.and_then(|host| host.rsplit_once(':')?.1.parse().ok());
+    let is_https = matches!(
+        first(ForwardedField::Proto).unwrap_or(hop.scheme),
+        "https" | "wss"
+    );
+    named.unwrap_or(if is_https { 443 } else { 80 })
 }
 
 /// Returns a header's list value with `member` appended.
@@ -162,16 +189,15 @@ fn appended(call: &Headers, name: &HeaderName, member: &str) -> String {
 }
 
 /// Returns this edge's element of `Forwarded`.
-fn element(request: &ExchangeRequest, peer: IpAddr) -> String {
-    let mut element = match peer.to_canonical() {
+fn element(hop: Hop<'_>) -> String {
+    let mut element = match hop.peer.to_canonical() {
         IpAddr::V4(address) => format!("for={address}"),
         // Quoted, because colons and brackets are not token characters.
         IpAddr::V6(address) => format!("for=\"[{address}]\""),
     };
-    if let Some(authority) = &request.authority {
-        let host = authority.as_str();
+    if let Some(host) = hop.host {
         let quote = if host.contains([':', '[']) { "\"" } else { "" };
         let _infallible = write!(element, ";host={quote}{host}{quote}");
     }
-    element + ";proto=" + request.scheme
+    element + ";proto=" + hop.scheme
 }

@@ -16,3 +16,4 @@ pub use self::{
     settings::{EndpointIds, Forwarding},
 };
 pub(crate) use self::{lookalikes::remove_shadowing, trailers::filter_trailers};
+pub(crate) use fields::Hop;

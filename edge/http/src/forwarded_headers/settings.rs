@@ -3,7 +3,7 @@
 use std::{net::IpAddr, str::FromStr};
 
 use http::{HeaderName, HeaderValue};
-use tidegate_edge_transport::trusted_proxies::{ForwardingError, TrustedProxies};
+use tidegate_edge_transport::trusted_proxies::{ForwardingError, TrustedProxies, is_private};
 use tidegate_policy::{Headers, are_lookalike_names, is_proxy_assertion};
 
 use super::{assertions, client, fields::ForwardedField, lookalikes};
@@ -11,7 +11,7 @@ use super::{assertions, client, fields::ForwardedField, lookalikes};
 /// Settings for forwarded headers.
 #[derive(Debug, Clone, Default)]
 pub struct Forwarding {
-    /// Proxies whose forwarded headers are trusted. `None` trusts every peer, as Gravitee does.
+    /// Proxies whose forwarded headers are trusted. `None` takes addresses from loopback and private peers.
     pub trusted: Option<TrustedProxies>,
     /// Headers added to requests to endpoints.
     pub fields: Box<[ForwardedField]>,
@@ -64,11 +64,19 @@ impl Forwarding {
     #[must_use]
     pub fn trusts_forwarded_from(&self, peer: IpAddr) -> bool {
         let trusted = self.trusted.as_ref();
-        trusted.is_none_or(|trusted| trusted.contains(peer))
+        trusted.map_or_else(|| is_private(peer), |trusted| trusted.contains(peer))
+    }
+
+    /// Whether any client can claim any address.
+    #[must_use]
+    pub fn trusts_all(&self) -> bool {
+        self.trusted
+            .as_ref()
+            .is_some_and(TrustedProxies::contains_all)
     }
 
     /// Whether `peer` is explicitly listed as a trusted proxy. Headers that authenticate clients
-    /// are accepted only from such peers, even if forwarded addresses are trusted from all.
+    /// are accepted only from such peers.
     pub(crate) fn is_trusted_proxy(&self, peer: IpAddr) -> bool {
         let trusted = self.trusted.as_ref();
         trusted.is_some_and(|trusted| trusted.contains(peer))
@@ -77,11 +85,8 @@ impl Forwarding {
     /// Returns the client address of a request from `peer`. Untrusted forwarded headers are
     /// removed, so that policies and endpoints cannot rely on them either.
     pub(crate) fn client(&self, request: &mut Headers, peer: IpAddr) -> IpAddr {
-        let Some(trusted) = &self.trusted else {
-            return client::claimed(request).unwrap_or(peer);
-        };
-        if trusted.contains(peer) {
-            return client::last_untrusted(trusted, request, peer);
+        if self.trusts_forwarded_from(peer) {
+            return client::last_untrusted(|hop| self.trusts_forwarded_from(hop), request, peer);
         }
         assertions::remove(request);
         peer

@@ -4,7 +4,7 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method, uri::PathAndQuery};
 use tidegate_edge_transport::trusted_proxies::TrustedProxies;
 use tidegate_policy::{ExchangeRequest, Headers};
 
-use super::{EndpointIds, ForwardedField, Forwarding};
+use super::{EndpointIds, ForwardedField, Forwarding, Hop};
 
 fn headers(fields: &[(&'static str, &str)]) -> Headers {
     let mut headers = HeaderMap::new();
@@ -26,11 +26,12 @@ fn ip(text: &str) -> IpAddr {
 }
 
 #[test]
-fn without_trusted_proxies_the_first_forwarded_address_is_the_client() {
+fn by_default_only_a_private_peer_reports_an_address() {
     for (value, expected) in [
         (None, "10.0.0.1"),
         (Some("192.0.2.1"), "192.0.2.1"),
         (Some("192.0.2.1:4711, 10.0.0.9"), "192.0.2.1"),
+        (Some("203.0.113.6, 192.0.2.1"), "192.0.2.1"),
         (Some("2001:db8::1"), "2001:db8::1"),
         (Some("[2001:db8::1]:443"), "2001:db8::1"),
         (Some("unknown"), "10.0.0.1"),
@@ -41,6 +42,9 @@ fn without_trusted_proxies_the_first_forwarded_address_is_the_client() {
             .collect();
         let address = Forwarding::default().client(&mut headers(&fields), ip("10.0.0.1"));
         assert_eq!(address, ip(expected), "{value:?}");
+        let (mut forged, public) = (headers(&fields), ip("198.51.100.7"));
+        assert_eq!(Forwarding::default().client(&mut forged, public), public);
+        assert!(forged.has_no_fields());
     }
 }
 
@@ -142,7 +146,7 @@ fn sends_configured_forwarded_headers() {
     assert_eq!(request.headers["x-forwarded-prefix"], "/shop/");
     let sent = |fields: &[(&'static str, &str)], peer| {
         let mut call = headers(fields);
-        forwarding.add_headers(&request, ip(peer), &mut call);
+        forwarding.add_headers(Hop::of(&request, ip(peer)), &mut call);
         call
     };
     let call = sent(&[], "2001:db8::7");

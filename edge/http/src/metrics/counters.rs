@@ -248,7 +248,7 @@ fn upstream_error_index(error: &UpstreamError) -> usize {
         UpstreamError::Resolve(_) | UpstreamError::Forbidden(_) => 0,
         UpstreamError::Connect(_) | UpstreamError::Proxy(_) => 1,
         UpstreamError::Tls(_) => 2,
-        UpstreamError::Timeout(_) => 3,
+        UpstreamError::Timeout(..) => 3,
         UpstreamError::Shed(_) => 4,
         UpstreamError::Io(_) => 5,
         UpstreamError::Closed => 6,

@@ -171,6 +171,5 @@ fn a_hang_opens_the_circuit_although_its_client_leaves_before_the_last_attempt()
     let _attempts = [hanging.accept(), hanging.accept()];
     drop(client);
     edge.wait_for(r#"tidegate_edge_http_requests_total{api="a",status="4xx"} 1"#);
-    // Its attempts would outlast the request timeout, and give 504.
     assert_eq!(get(edge.address, "/a", &[]).status, 502);
 }

@@ -83,7 +83,7 @@ fn forwarded_headers_need_trusted_proxy() {
             ],
             &["6.6.6.6"],
         ),
-        (None, &["x-client: 6.6.6.6"], &[]),
+        (None, &["x-client: 198.51.100.7"], &[]),
     ] {
         let forwarding = Forwarding {
             trusted: trusted.map(|proxies| proxies.parse().unwrap()),

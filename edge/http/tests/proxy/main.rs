@@ -10,6 +10,7 @@
 
 mod ai;
 mod analytics;
+mod applications;
 mod authorization_service;
 mod balancer;
 mod cache;
@@ -44,6 +45,8 @@ mod http2_streams;
 mod https_redirect;
 mod impact;
 mod keep_alive;
+mod long_bodies;
+mod manifest;
 mod marked_secrets;
 mod message_shares;
 mod oauth2_proxy;
@@ -63,9 +66,11 @@ mod steps;
 mod streaming;
 mod strict_conditions;
 mod swap;
+mod time_limits;
 mod tls;
 mod tokens;
 mod traces;
+mod unreachable;
 mod uploads;
 mod upstream;
 mod withdrawal;

@@ -182,12 +182,8 @@ fn overloaded_selection_rule_is_undecided() {
 
 #[test]
 fn counts_responses_by_plan_and_endpoint() {
-    let upstream = Upstream::echo("alive");
-    let edge = Edge::serving(vec![api(
-        "a",
-        "/a",
-        &[&upstream.url(), "http://127.0.0.1:1"],
-    )]);
+    let (upstream, dropping) = (Upstream::echo("alive"), Upstream::scripted(|_, _| false));
+    let edge = Edge::serving(vec![api("a", "/a", &[&upstream.url(), &dropping.url()])]);
     let statuses: Vec<u16> = (0..2)
         .map(|_| get(edge.address, "/a", &[]).status)
         .collect();

@@ -267,3 +267,38 @@ fn java_stores_authenticate_a_registry_and_the_edge() {
         assert_eq!(reached, [true, false, false], "{kind}");
     }
 }
+
+#[test]
+fn a_self_signed_authority_can_be_its_own_trust_store() {
+    let serve_self_signed = |name: &str, last_year: i32| {
+        let mut params = CertificateParams::new(vec![name.to_owned()]).unwrap();
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        params.not_after = rcgen::date_time_ymd(last_year, 1, 1);
+        let key = KeyPair::generate().unwrap();
+        let certificate = params.self_signed(&key).unwrap();
+        let config = ServerConfig::builder_with_provider(Arc::new(
+            rustls::crypto::aws_lc_rs::default_provider(),
+        ))
+        .with_safe_default_protocol_versions()
+        .unwrap()
+        .with_no_client_auth()
+        .with_single_cert(
+            vec![certificate.der().clone()],
+            PrivateKeyDer::try_from(key.serialize_der()).unwrap(),
+        );
+        let ssl = json!({"trustStore": {"type": "PEM", "content": certificate.pem()}});
+        (serve(Arc::new(config.unwrap())), ssl)
+    };
+    let (target, ssl) = serve_self_signed("localhost", 2100);
+    assert_eq!(status(&target, &ssl), 200);
+    assert_eq!(
+        status(&target, &serve_self_signed("localhost", 2100).1),
+        502
+    );
+    for (target, ssl) in [
+        serve_self_signed("other.test", 2100),
+        serve_self_signed("localhost", 2000),
+    ] {
+        assert_eq!(status(&target, &ssl), 502);
+    }
+}

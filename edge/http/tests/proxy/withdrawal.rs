@@ -171,7 +171,7 @@ fn a_call_with_a_long_timeout_is_cancelled_when_its_key_is_revoked() {
     let (upstream, settings) = (
         ManualUpstream::bind(),
         GatewaySettings {
-            request_timeout: None,
+            request_timeout: Some(std::time::Duration::from_hours(1)),
             ..GatewaySettings::default()
         },
     );

@@ -4,6 +4,7 @@ use tidegate_policy::budget::Shed;
 
 use crate::h1::ChunkError;
 use crate::server::Rejection;
+use crate::time_limit::TimeLimit;
 
 /// Error reading a body.
 #[derive(Debug, thiserror::Error)]
@@ -23,9 +24,12 @@ pub enum BodyError {
     /// The request exceeded its size limit after this response had begun.
     #[error("the request is too large")]
     RequestTooLarge,
-    /// No data arrived before the timeout.
-    #[error("timed out reading the body")]
-    Timeout,
+    /// The client has paused, or has been sending, for too long.
+    #[error("the client's body timed out: {0}")]
+    ClientTimeout(TimeLimit),
+    /// The upstream has paused for too long.
+    #[error("the upstream's body timed out: {0}")]
+    UpstreamTimeout(TimeLimit),
     /// The framing of the body breaks the protocol.
     #[error("malformed body")]
     Malformed(#[source] ChunkError),
@@ -42,25 +46,36 @@ pub enum BodyError {
     #[error("the client's access was withdrawn")]
     Withdrawn,
     /// The time for the whole body is over.
-    #[error("the body did not end in time")]
-    DeadlineExceeded,
+    #[error("the body did not end in time: {0}")]
+    DeadlineExceeded(TimeLimit),
 }
 
 impl BodyError {
+    /// Returns the limit that has expired, if that is the error.
+    pub fn time_limit(&self) -> Option<TimeLimit> {
+        match self {
+            Self::ClientTimeout(limit)
+            | Self::UpstreamTimeout(limit)
+            | Self::DeadlineExceeded(limit) => Some(*limit),
+            _ => None,
+        }
+    }
+
     /// Returns the rejection to send to the client, if its own body caused the error.
     pub fn rejection(&self) -> Option<Rejection> {
         match self {
             BodyError::TooLarge { .. } | BodyError::RequestTooLarge => {
                 Some(Rejection::BodyTooLarge)
             }
-            BodyError::Timeout => Some(Rejection::BodyTimeout),
+            BodyError::ClientTimeout(_) => Some(Rejection::BodyTimeout),
             BodyError::Malformed(_) => Some(Rejection::Chunk),
             BodyError::ClientAborted
             | BodyError::UpstreamAborted
             | BodyError::Http2(_)
             | BodyError::Io(_)
             | BodyError::Shed(_)
-            | BodyError::DeadlineExceeded
+            | BodyError::UpstreamTimeout(_)
+            | BodyError::DeadlineExceeded(_)
             | BodyError::Withdrawn => None,
         }
     }

@@ -4,13 +4,14 @@ use std::cell::Cell;
 use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use bytes::Bytes;
 use http_body::{Body as _, Frame, SizeHint};
 use tidegate_policy::budget::{ApiShares, Permit, Resource, Shed};
 
 use super::{BodyError, memory::STREAM_BUFFER_BYTES};
+use crate::server::UploadDeadline;
+use crate::time_limit::TimeLimit;
 use crate::timers::Deadline;
 use crate::upstream::ActiveStream;
 
@@ -27,8 +28,10 @@ pub struct Http2Body {
     sender: Sender,
     remaining: Option<u64>,
     bytes_max: u64,
-    idle_timeout: Duration,
+    pause: TimeLimit,
     deadline: Deadline,
+    /// Applies until the response begins.
+    upload_deadline: Option<UploadDeadline>,
     /// Whether the response to this request is being sent.
     is_responding: Option<Rc<Cell<bool>>>,
     stream: Option<ActiveStream>,
@@ -47,14 +50,15 @@ impl Http2Body {
         incoming: hyper::body::Incoming,
         sender: Sender,
         bytes_max: Option<u64>,
-        idle_timeout: Duration,
+        pause: TimeLimit,
     ) -> Http2Body {
         Http2Body {
             incoming,
             sender,
             remaining: bytes_max,
             bytes_max: bytes_max.unwrap_or(u64::MAX),
-            idle_timeout,
+            pause,
+            upload_deadline: None,
             deadline: Deadline::new(),
             is_responding: None,
             stream: None,
@@ -75,9 +79,15 @@ impl Http2Body {
         self
     }
 
-    /// Sets the longest pause. Call it before the body is read.
-    pub fn set_idle_timeout(&mut self, timeout: Duration) {
-        self.idle_timeout = timeout;
+    /// Limits the time of the whole body, until the response begins.
+    pub(crate) fn with_deadline(mut self, deadline: Option<UploadDeadline>) -> Http2Body {
+        self.upload_deadline = deadline;
+        self
+    }
+
+    /// Allows a pause of `limit`, unless a longer one is allowed. Call it before the body is read.
+    pub fn allow_pause(&mut self, limit: TimeLimit) {
+        self.pause = self.pause.or_longer(limit);
     }
 
     /// Counts the flow-control window against `shares` whenever no reader waits for data, because only then can it fill.
@@ -110,12 +120,15 @@ impl Http2Body {
             Poll::Ready(Some(Err(error))) => Poll::Ready(Some(Err(self.classify(error)))),
             Poll::Ready(None) => Poll::Ready(None),
             Poll::Pending => {
-                self.deadline.arm_once(self.idle_timeout);
+                self.deadline.arm_once(self.pause.time);
                 while self.deadline.poll_expired(cx).is_ready() {
-                    if !self.is_responding.as_ref().is_some_and(|it| it.get()) {
-                        return Poll::Ready(Some(Err(BodyError::Timeout)));
+                    if !self.has_response() {
+                        return Poll::Ready(Some(Err(match self.sender {
+                            Sender::Client => BodyError::ClientTimeout(self.pause),
+                            Sender::Upstream => BodyError::UpstreamTimeout(self.pause),
+                        })));
                     }
-                    self.deadline.arm(self.idle_timeout);
+                    self.deadline.arm(self.pause.time);
                 }
                 Poll::Pending
             }
@@ -130,7 +143,14 @@ impl Http2Body {
         self.incoming.size_hint()
     }
 
+    fn has_response(&self) -> bool {
+        self.is_responding.as_ref().is_some_and(|flag| flag.get())
+    }
+
     fn count(&mut self, frame: Frame<Bytes>) -> Result<Frame<Bytes>, BodyError> {
+        if let Some(deadline) = self.upload_deadline.filter(|_| !self.has_response()) {
+            deadline.check()?;
+        }
         if let (Some(remaining), Some(data)) = (self.remaining.as_mut(), frame.data_ref()) {
             *remaining = remaining
                 .checked_sub(data.len() as u64)

@@ -10,7 +10,7 @@ use http::HeaderMap;
 use http_body::{Body as _, Frame, SizeHint};
 
 use super::{Body, BodyError};
-use crate::{timers::Deadline, withdrawal::Withdrawal};
+use crate::{time_limit::TimeLimit, timers::Deadline, withdrawal::Withdrawal};
 
 /// How a body ended.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +29,8 @@ pub enum BodyEnd<'a> {
 pub trait BodyObserver {
     /// Called with every chunk that is read.
     fn data(&mut self, data: &Bytes);
+    /// Called before the body is dropped because its client has read nothing for `limit`.
+    fn client_timed_out(&mut self, _limit: TimeLimit) {}
     /// Called once, when the body ends, fails, or is dropped before that.
     fn end(self: Box<Self>, end: BodyEnd<'_>);
 }
@@ -51,7 +53,7 @@ type OnData = Box<dyn FnMut(&Bytes)>;
 /// What makes a body fail before its end.
 pub(super) enum Abort {
     Withdrawal(Withdrawal),
-    Deadline(Deadline),
+    Deadline(Deadline, TimeLimit),
 }
 
 impl Abort {
@@ -59,10 +61,10 @@ impl Abort {
     fn error(&self, cx: &Context<'_>) -> Option<BodyError> {
         match self {
             Self::Withdrawal(it) => it.is_signalled(cx).then_some(BodyError::Withdrawn),
-            Self::Deadline(it) => it
+            Self::Deadline(deadline, limit) => deadline
                 .poll_expired(cx)
                 .is_ready()
-                .then_some(BodyError::DeadlineExceeded),
+                .then_some(BodyError::DeadlineExceeded(*limit)),
         }
     }
 }
@@ -163,6 +165,13 @@ impl ObservedBody {
             None => self.notify(BodyEnd::Complete),
         }
         Poll::Ready(polled)
+    }
+
+    pub(super) fn client_timed_out(&mut self, limit: TimeLimit) {
+        if let Some(observer) = &mut self.observer {
+            observer.client_timed_out(limit);
+        }
+        self.body.client_timed_out(limit);
     }
 
     pub(super) fn poll_progress(&mut self, cx: &mut Context<'_>) {

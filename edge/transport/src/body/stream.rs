@@ -17,7 +17,10 @@ use super::{
     observed::{Abort, BodyEnd, BodyObserver, ObservedBody},
     with_trailers::BodyWithTrailers,
 };
-use crate::{server::ClientBody, timers::Deadline, upstream::UpstreamBody, withdrawal::Withdrawal};
+use crate::{
+    server::ClientBody, time_limit::TimeLimit, timers::Deadline, upstream::UpstreamBody,
+    withdrawal::Withdrawal,
+};
 
 /// A streaming message body. Bytes are pulled, so not polling applies backpressure to the sender.
 #[derive(Default)]
@@ -112,17 +115,18 @@ impl Body {
         )))
     }
 
-    /// Makes a body that is still arriving fail with [`BodyError::DeadlineExceeded`] after `limit`. Call it on a worker.
+    /// Makes a body that is still arriving fail with [`BodyError::DeadlineExceeded`] when the time `left` of `limit`
+    /// is over. Call it on a worker.
     #[must_use]
-    pub fn within(self, limit: Duration) -> Body {
+    pub fn within(self, left: Duration, limit: TimeLimit) -> Body {
         if self.is_replayable() || http_body::Body::is_end_stream(&self) {
             return self;
         }
         let deadline = Deadline::new();
-        deadline.arm(limit);
+        deadline.arm(left);
         Body::Observed(Box::new(ObservedBody::until(
             self,
-            Abort::Deadline(deadline),
+            Abort::Deadline(deadline, limit),
         )))
     }
 
@@ -139,6 +143,15 @@ impl Body {
         match self {
             Body::Observed(body) => body.confirm_written(),
             Body::Encoded(encoded) => encoded.body.confirm_written(),
+            _ => {}
+        }
+    }
+
+    /// See [`BodyObserver::client_timed_out`].
+    pub(crate) fn client_timed_out(&mut self, limit: TimeLimit) {
+        match self {
+            Body::Observed(body) => body.client_timed_out(limit),
+            Body::Encoded(encoded) => encoded.body.client_timed_out(limit),
             _ => {}
         }
     }

@@ -15,6 +15,7 @@ mod limits;
 mod outgoing;
 mod path;
 mod pump;
+mod rejected;
 mod request;
 mod response;
 mod scan;
@@ -48,3 +49,4 @@ pub use self::{
     request::{RequestHead, parse_request},
     response::{ResponseHead, parse_response},
 };
+pub(crate) use rejected::rejected_head;

@@ -15,7 +15,7 @@ use super::{Framing, HeadError, HeadLimits};
 use crate::message::{InterimResponses, RequestParts};
 
 /// Longest method accepted; registered ones have at most 17 bytes.
-const METHOD_BYTES_MAX: usize = 32;
+pub(super) const METHOD_BYTES_MAX: usize = 32;
 
 /// A request head, with its hop-by-hop information extracted from the fields.
 #[derive(Debug)]
@@ -23,7 +23,7 @@ pub struct RequestHead {
     /// The request as the handler receives it.
     ///
     /// The authority of an absolute-form target has become the `Host` field. Besides the end-to-end
-    /// fields, `Connection: upgrade` and `Upgrade` are present if the client requests a WebSocket.
+    /// fields, `Connection: upgrade` and `Upgrade` are present if the client offers a protocol that is tunnelled.
     pub parts: Box<RequestParts>,
     /// The body framing.
     pub framing: Framing,
@@ -204,11 +204,19 @@ fn normalized_uri(path: Bytes) -> Result<Uri, HeadError> {
     Ok(normalize_target(target)?.into())
 }
 
-/// Whether an upgrade is forwarded. Only WebSocket is: with `h2c` a client could talk to the
-/// upstream directly, bypassing every route and policy. Any other offer is ignored, as RFC 9110
-/// §7.8 allows.
-fn is_websocket(protocol: &[u8]) -> bool {
-    protocol.eq_ignore_ascii_case(b"websocket")
+/// Whether an upgrade is forwarded: an offer of one protocol that is no form of HTTP or TLS. With those, a client could send
+/// requests to the upstream that pass no route and no policy. Any other offer is ignored, as RFC 9110 §7.8 allows.
+fn is_tunnelled(headers: &Headers) -> bool {
+    let mut offers = headers.find_all(&header::UPGRADE);
+    let (Some(protocol), None) = (offers.next(), offers.next()) else {
+        return false;
+    };
+    let carries_http = [&b"http"[..], b"h2", b"h3", b"tls"].iter().any(|start| {
+        protocol
+            .get(..start.len())
+            .is_some_and(|found| found.eq_ignore_ascii_case(start))
+    });
+    !carries_http && protocol.splitn(2, |byte| *byte == b'/').all(is_token)
 }
 
 fn assemble(
@@ -233,10 +241,8 @@ fn assemble(
         (false, Some(0) | None) => Framing::Empty,
         (false, Some(length)) => Framing::Length(length),
     };
-    let upgrades = is_11
-        && fields.connection.upgrade
-        && framing == Framing::Empty
-        && headers.find(&header::UPGRADE).is_some_and(is_websocket);
+    let upgrades =
+        is_11 && fields.connection.upgrade && framing == Framing::Empty && is_tunnelled(&headers);
     if upgrades {
         headers.set(header::CONNECTION, HeaderValue::from_static("upgrade"));
     } else if fields.has_upgrade {
@@ -254,6 +260,7 @@ fn assemble(
         headers,
         has_unusual_names: fields.has_unusual_names,
         interim: InterimResponses::default(),
+        read_timeout: None,
     };
     Ok(RequestHead {
         parts: Box::new(parts),

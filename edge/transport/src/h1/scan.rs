@@ -18,7 +18,7 @@ pub(crate) struct HeadScan {
 
 impl HeadScan {
     /// Takes the head off the front of `input`; returns it parsed and as text, or `None` if more bytes are needed. `input`
-    /// may only grow between two calls.
+    /// may only grow between two calls, and is unchanged after an error.
     ///
     /// `read` parses the head at the front of a text and returns it with its length.
     pub(crate) fn take<T>(
@@ -40,9 +40,8 @@ impl HeadScan {
         let Some(length) = self.find_end(input, bytes_max)? else {
             return Ok(None);
         };
-        let text = input.split_to(length).freeze();
-        let (head, _length) = read(&text)?;
-        Ok(Some((head, text)))
+        let (head, _length) = read(&input[..length])?;
+        Ok(Some((head, input.split_to(length).freeze())))
     }
 
     /// Looks for the empty line that ends the head at the front of `input`.

@@ -14,7 +14,7 @@ use bytes::{Bytes, BytesMut};
 use http_body::{Frame, SizeHint};
 
 use super::{
-    Rejection,
+    Limits, Rejection, UploadDeadline,
     half_close::{Awaiting, HalfClose},
 };
 use crate::{
@@ -22,6 +22,7 @@ use crate::{
     expectation::Expectation,
     h1::{BodyDecoder, Decoded, Framing, Http1Stream, MessageKind, ReadBuffer, RequestHead},
     io::Io,
+    time_limit::TimeLimit,
     timers::Deadline,
 };
 
@@ -48,6 +49,8 @@ pub(super) struct ReceiveState {
     bytes_allowed: u64,
     bytes_max: u64,
     deadline: Deadline,
+    /// Applies until the final response begins.
+    upload_deadline: Option<UploadDeadline>,
     /// Why the body failed, if the client caused it.
     rejection: Option<Rejection>,
     broken: bool,
@@ -78,6 +81,7 @@ impl ClientConnection {
                 bytes_allowed: u64::MAX,
                 bytes_max: u64::MAX,
                 deadline: Deadline::new(),
+                upload_deadline: None,
                 rejection: None,
                 broken: false,
             }),
@@ -90,7 +94,7 @@ impl ClientConnection {
     pub(super) fn begin_body(
         self: &Rc<Self>,
         head: &RequestHead,
-        bytes_max: Option<u64>,
+        limits: &Limits,
     ) -> Option<ClientBody> {
         self.message.set(self.message.get() + 1);
         if head.framing == Framing::Empty {
@@ -98,7 +102,8 @@ impl ClientConnection {
         }
         let mut receive = self.receive.borrow_mut();
         receive.decoder = BodyDecoder::new(head.framing);
-        receive.bytes_max = bytes_max.unwrap_or(u64::MAX);
+        receive.bytes_max = limits.request_body_bytes_max.unwrap_or(u64::MAX);
+        receive.upload_deadline = Some(UploadDeadline::after(limits.upload_timeout));
         receive.bytes_allowed = receive.bytes_max;
         receive.deadline.disarm();
         receive
@@ -118,8 +123,9 @@ impl ClientConnection {
     /// Stops interim responses. From now on, reading the request body writes nothing, since that
     /// would corrupt the final response.
     pub(super) fn begin_final_response(&self) {
-        let continuation = &mut self.receive.borrow_mut().continuation;
-        *continuation = match continuation {
+        let mut receive = self.receive.borrow_mut();
+        receive.upload_deadline = None;
+        receive.continuation = match receive.continuation {
             ContinueState::Due => ContinueState::Withheld,
             _ => ContinueState::Done,
         };
@@ -245,6 +251,7 @@ impl ReceiveState {
                     return Poll::Ready(Ok(Some(Frame::trailers(trailers))));
                 }
                 Ok(Decoded::Data(data)) => {
+                    self.upload_deadline.map_or(Ok(()), UploadDeadline::check)?;
                     let bytes_max = self.bytes_max;
                     let Some(left) = self.bytes_allowed.checked_sub(data.len() as u64) else {
                         return Poll::Ready(Err(BodyError::TooLarge { bytes_max }));
@@ -266,7 +273,7 @@ impl ReceiveState {
                     return self
                         .deadline
                         .poll_expired(cx)
-                        .map(|()| Err(BodyError::Timeout));
+                        .map(|()| Err(BodyError::ClientTimeout(TimeLimit::client_pause(timeout))));
                 }
             }
         }

@@ -6,7 +6,7 @@ use tidegate_policy::budget::Budgets;
 
 use super::{rejection::Rejection, slots::ConnectionSlot};
 use crate::{
-    message::{Request, Response},
+    message::{Request, RequestParts, Response},
     tls::TlsInfo,
     upstream::UpgradedIo,
 };
@@ -34,6 +34,15 @@ pub trait Handler: 'static {
 
     /// Called when a message or connection is rejected before it reaches the handler.
     fn rejected(&self, _reason: Rejection) {}
+
+    /// Called besides [`Handler::rejected`] if the message has a method and a path. Nothing in `request` is normalised.
+    fn rejected_request(
+        &self,
+        _reason: Rejection,
+        _request: &RequestParts,
+        _connection: &ConnectionInfo,
+    ) {
+    }
 
     /// Called when a connection opens (`true`) or closes (`false`).
     fn connection_changed(&self, _opened: bool) {}

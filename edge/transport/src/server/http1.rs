@@ -20,8 +20,9 @@ use crate::body::Body;
 use crate::expectation::Expectation;
 use crate::h1::{
     Framing, HeadLimits, HeadScan, MessageKind, RequestHead, RequestLines, WriteBuffer,
+    rejected_head,
 };
-use crate::message::{InterimResponses, Request};
+use crate::message::{InterimResponses, Request, RequestParts};
 use crate::timers::{Deadline, ticks, to_ticks};
 use crate::upstream::UpgradedIo;
 
@@ -56,7 +57,8 @@ enum ReadOutcome {
     Head(RequestHead),
     Http2,
     Closed,
-    Rejected(Rejection),
+    /// With what can be read of the head.
+    Rejected(Rejection, Option<Box<RequestParts>>),
     /// No request yet, but the batch has not written the last response.
     Unflushed,
 }
@@ -84,7 +86,10 @@ pub(super) async fn serve<H: Handler>(
             ReadOutcome::Unflushed => continue,
             ReadOutcome::Http2 => return ServeOutcome::Http2(session.connection),
             ReadOutcome::Closed => return ServeOutcome::Closed,
-            ReadOutcome::Rejected(rejection) => {
+            ReadOutcome::Rejected(rejection, request) => {
+                if let Some(request) = request {
+                    worker.handler.rejected_request(rejection, &request, info);
+                }
                 session.reject(worker, rejection, true).await;
                 return ServeOutcome::Closed;
             }
@@ -169,7 +174,10 @@ impl Session {
                 match self.take_head(&mut receive.incoming.bytes, limits) {
                     Ok(Some(outcome)) => return Poll::Ready(outcome),
                     Ok(None) => {}
-                    Err(rejection) => return Poll::Ready(ReadOutcome::Rejected(rejection)),
+                    Err(rejection) => {
+                        let request = rejected_head(&receive.incoming.bytes);
+                        return Poll::Ready(ReadOutcome::Rejected(rejection, request));
+                    }
                 }
             }
             let is_idle = receive.incoming.bytes.is_empty();
@@ -191,7 +199,7 @@ impl Session {
                     return Poll::Ready(if is_idle {
                         ReadOutcome::Closed
                     } else {
-                        ReadOutcome::Rejected(Rejection::HeadTimeout)
+                        ReadOutcome::Rejected(Rejection::HeadTimeout, None)
                     });
                 }
             }
@@ -227,7 +235,10 @@ impl Session {
                 _ => Ok(None),
             };
         };
-        Ok(Some(ReadOutcome::Head(lines.into_head(text)?)))
+        Ok(Some(match lines.into_head(text.clone()) {
+            Ok(head) => ReadOutcome::Head(head),
+            Err(error) => ReadOutcome::Rejected(error.into(), rejected_head(&text)),
+        }))
     }
 
     async fn handle_request<H: Handler>(
@@ -241,6 +252,9 @@ impl Session {
             && length > max
         {
             let with_body = head.parts.method != Method::HEAD;
+            worker
+                .handler
+                .rejected_request(Rejection::BodyTooLarge, &head.parts, info);
             self.reject(worker, Rejection::BodyTooLarge, with_body)
                 .await;
             return Next::Abort;
@@ -253,7 +267,7 @@ impl Session {
         let interim = head.parts.interim.clone();
         let body = self
             .connection
-            .begin_body(&head, bytes_max)
+            .begin_body(&head, &worker.limits)
             .map_or(Body::Empty, Body::Client);
         let mut meta = RequestMeta {
             method: head.parts.method.clone(),

@@ -12,13 +12,14 @@ use bytes::BytesMut;
 use http::{
     Method, Request, Response, StatusCode, Uri, Version,
     header::{self, HeaderMap, HeaderValue},
+    request::Parts,
 };
 use http_body::Body as _;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioIo, TokioTimer};
 
 use super::{
-    ConnectionInfo, Handler, Limits, Rejection, Reply,
+    ConnectionInfo, Handler, Limits, Rejection, Reply, UploadDeadline,
     accept::Worker,
     coalesced_stream::CoalescedStream,
     streams::{StreamExecutor, StreamGuard, Streams},
@@ -33,6 +34,7 @@ use crate::{
     },
     io::Io,
     message,
+    time_limit::TimeLimit,
     timers::Deadline,
 };
 
@@ -147,10 +149,19 @@ async fn handle_request<H: Handler>(
     exchange: &mut StreamGuard,
 ) -> Response<Body> {
     let handshake = Handshake::take(&mut request);
-    let mut request = match normalise(request, worker, exchange) {
-        Ok(request) => request,
+    let (mut parts, incoming) = request.into_parts();
+    let body = normalise(&mut parts, &worker.limits)
+        .and_then(|()| request_body(incoming, grpc, &worker.limits, exchange));
+    let mut request = match body {
+        Ok(body) => Request::from_parts(parts, body),
         Err(rejection) => {
             worker.handler.rejected(rejection);
+            if parts.uri.path().starts_with('/') {
+                let request = message::Request::from(Request::from_parts(parts, Body::Empty));
+                worker
+                    .handler
+                    .rejected_request(rejection, &request.parts, info);
+            }
             let mut response = message::Response::new(rejection.status(), Body::Empty);
             if let Some(grpc) = grpc {
                 grpc.rewrite(
@@ -215,13 +226,7 @@ fn status_only(status: StatusCode) -> Response<Body> {
 }
 
 /// Normalises a request for the handler, and rejects what HTTP/1 would reject too.
-fn normalise<H: Handler>(
-    request: Request<Incoming>,
-    worker: &Worker<H>,
-    exchange: &mut StreamGuard,
-) -> Result<Request<Body>, Rejection> {
-    let limits = &worker.limits;
-    let (mut parts, incoming) = request.into_parts();
+fn normalise(parts: &mut Parts, limits: &Limits) -> Result<(), Rejection> {
     if parts.method == Method::CONNECT {
         return Err(HeadError::Connect.into());
     }
@@ -251,19 +256,29 @@ fn normalise<H: Handler>(
     parts.version = Version::HTTP_2;
     strip_for_http2(&mut parts.headers);
     join_cookies(&mut parts.headers);
-    let body = if incoming.is_end_stream() {
-        Body::Empty
-    } else {
-        let max = limits.request_body_bytes_max;
-        if let Some(max) = max
-            && incoming.size_hint().lower() > max
-        {
-            return Err(Rejection::BodyTooLarge);
-        }
-        let body = Http2Body::new(incoming, Sender::Client, max, limits.body_timeout);
-        Body::Http2(Box::new(body.with_response(exchange.watch_response())))
-    };
-    Ok(Request::from_parts(parts, body))
+    Ok(())
+}
+
+fn request_body(
+    incoming: Incoming,
+    grpc: Option<GrpcProtocol>,
+    limits: &Limits,
+    exchange: &mut StreamGuard,
+) -> Result<Body, Rejection> {
+    if incoming.is_end_stream() {
+        return Ok(Body::Empty);
+    }
+    let bytes_max = limits.request_body_bytes_max;
+    if bytes_max.is_some_and(|bytes_max| incoming.size_hint().lower() > bytes_max) {
+        return Err(Rejection::BodyTooLarge);
+    }
+    let pause = TimeLimit::client_pause(limits.body_timeout);
+    let deadline =
+        (grpc != Some(GrpcProtocol::Native)).then(|| UploadDeadline::after(limits.upload_timeout));
+    let body = Http2Body::new(incoming, Sender::Client, bytes_max, pause)
+        .with_response(exchange.watch_response())
+        .with_deadline(deadline);
+    Ok(Body::Http2(Box::new(body)))
 }
 
 /// Whether a value has leading or trailing whitespace, which HTTP/2 forbids (RFC 9113 §8.2.1).

@@ -5,6 +5,11 @@ use std::{
     time::Duration,
 };
 
+const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A short time between requests must not end the transfers of clients on slow networks.
+const TRANSFER_PAUSE_MIN: Duration = Duration::from_secs(30);
+
 /// Limits of the downstream side, the same for every connection of a server.
 #[derive(Clone, Debug)]
 pub struct Limits {
@@ -22,11 +27,13 @@ pub struct Limits {
     pub idle_timeout: Duration,
     /// Idle timeout while reading a request body; beyond it 408.
     pub body_timeout: Duration,
+    /// Time for a whole request body, unless it is gRPC or its response has begun; beyond it 408.
+    pub upload_timeout: Duration,
     /// Longest wait for an upstream's `100 Continue`; then the edge sends its own.
     pub continue_timeout: Duration,
     /// Time without write progress after which a client is disconnected.
     pub write_timeout: Duration,
-    /// Idle time, in both directions, after which an upgraded connection is closed.
+    /// Idle time, in both directions, after which an upgraded connection is closed, unless its upstream may be idle for longer.
     pub upgrade_idle_timeout: Duration,
     /// Timeout of a TLS handshake, and of a PROXY protocol header before it.
     pub handshake_timeout: Duration,
@@ -64,8 +71,18 @@ pub struct Http2Limits {
     pub send_buffer_bytes: usize,
     /// Idle time after which the peer is pinged.
     pub ping_interval: Duration,
-    /// Timeout for a ping's acknowledgement.
+    /// Timeout for a ping's acknowledgement, which a client that pauses its download does not send.
     pub ping_timeout: Duration,
+}
+
+impl Limits {
+    /// Sets how long a client may be idle: between requests, in its upload and in its download.
+    pub fn set_idle_timeout(&mut self, time: Duration) {
+        self.idle_timeout = time;
+        self.body_timeout = time.max(TRANSFER_PAUSE_MIN);
+        self.write_timeout = self.body_timeout;
+        self.http2.ping_timeout = self.body_timeout;
+    }
 }
 
 impl Default for Limits {
@@ -76,10 +93,11 @@ impl Default for Limits {
             target_bytes_max: 16 * 1024,
             request_body_bytes_max: None,
             head_timeout: Duration::from_secs(10),
-            idle_timeout: Duration::from_secs(60),
-            body_timeout: Duration::from_secs(30),
+            idle_timeout: IDLE_TIMEOUT,
+            body_timeout: IDLE_TIMEOUT,
+            upload_timeout: Duration::from_secs(3600),
             continue_timeout: Duration::from_secs(1),
-            write_timeout: Duration::from_secs(30),
+            write_timeout: IDLE_TIMEOUT,
             upgrade_idle_timeout: Duration::from_secs(300),
             handshake_timeout: Duration::from_secs(10),
             connections_max: 16 * 1024,
@@ -103,7 +121,7 @@ impl Default for Http2Limits {
 
             send_buffer_bytes: 64 * 1024,
             ping_interval: Duration::from_secs(30),
-            ping_timeout: Duration::from_secs(10),
+            ping_timeout: IDLE_TIMEOUT,
         }
     }
 }

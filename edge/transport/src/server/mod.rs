@@ -22,6 +22,7 @@ mod tapped_stream;
 #[cfg(test)]
 mod tests;
 mod tunnel;
+mod upload_deadline;
 mod websocket;
 
 pub use self::{
@@ -38,3 +39,4 @@ pub(crate) use self::{
     accept::{Listeners, run},
     dynamic_accept::WorkerPorts,
 };
+pub(crate) use upload_deadline::UploadDeadline;

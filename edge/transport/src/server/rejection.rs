@@ -43,6 +43,18 @@ impl From<HeadError> for Rejection {
 }
 
 impl Rejection {
+    /// Returns the reason for a record.
+    pub fn explanation(self) -> String {
+        match self {
+            Rejection::Head(HeadError::Target) => {
+                format!(
+                    "{self}: it has a segment `.` or `..`, `%00`, or a character or escape that is not valid in a URL"
+                )
+            }
+            _ => self.to_string(),
+        }
+    }
+
     /// The stable, lower-case name used as a metric label.
     pub fn as_str(self) -> &'static str {
         match self {

@@ -19,6 +19,7 @@ use crate::h1::{
     has_no_body, poll_pump,
 };
 use crate::message::Response;
+use crate::time_limit::TimeLimit;
 use crate::timers::http_date;
 
 /// State of the connection after a response.
@@ -151,7 +152,9 @@ async fn send<H: Handler>(
                 } else {
                     deadline.arm(timeout);
                 }
-                deadline.poll_expired(cx).map(|()| SendOutcome::ClientGone)
+                std::task::ready!(deadline.poll_expired(cx));
+                body.client_timed_out(TimeLimit::client_pause(timeout));
+                Poll::Ready(SendOutcome::ClientGone)
             }
         }
     })

@@ -13,6 +13,7 @@ use http_body::{Body as _, Frame, SizeHint};
 
 use crate::body::{Body, BodyError};
 use crate::grpc;
+use crate::time_limit::TimeLimit;
 use crate::timers::Deadline;
 
 /// The streams of one connection.
@@ -23,6 +24,8 @@ pub(super) struct Streams {
     abandoned: Cell<u64>,
     /// Result of the last body poll by the running task.
     polled: Cell<Polled>,
+    /// Set while the task of a stream is dropped because its client reads nothing.
+    expired: Cell<Option<TimeLimit>>,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -132,6 +135,14 @@ impl GuardedBody {
     }
 }
 
+impl Drop for GuardedBody {
+    fn drop(&mut self) {
+        if let Some(limit) = self.exchange.streams.expired.get() {
+            self.body.client_timed_out(limit);
+        }
+    }
+}
+
 impl hyper::body::Body for GuardedBody {
     type Data = Bytes;
     type Error = BodyError;
@@ -186,12 +197,16 @@ impl<F: Future<Output: 'static> + 'static> hyper::rt::Executor<F> for StreamExec
             write_timeout,
         } = self.clone();
         tokio::task::spawn_local(async move {
-            let mut stream = pin!(stream);
+            let mut stream = pin!(Some(stream));
             // Created only while waiting for the client: most responses are read immediately.
             let mut deadline: Option<Deadline> = None;
             poll_fn(|cx| {
                 streams.polled.set(Polled::Nothing);
-                if stream.as_mut().poll(cx).is_ready() {
+                if stream
+                    .as_mut()
+                    .as_pin_mut()
+                    .is_none_or(|task| task.poll(cx).is_ready())
+                {
                     return Poll::Ready(());
                 }
                 match streams.polled.get() {
@@ -201,10 +216,17 @@ impl<F: Future<Output: 'static> + 'static> hyper::rt::Executor<F> for StreamExec
                     Polled::Pending => deadline = None,
                     Polled::Nothing => {}
                 }
-                match &deadline {
-                    Some(deadline) => deadline.poll_expired(cx),
-                    None => Poll::Pending,
-                }
+                std::task::ready!(
+                    deadline
+                        .as_ref()
+                        .map_or(Poll::Pending, |deadline| deadline.poll_expired(cx))
+                );
+                streams
+                    .expired
+                    .set(Some(TimeLimit::client_pause(write_timeout)));
+                stream.set(None);
+                streams.expired.set(None);
+                Poll::Ready(())
             })
             .await;
         });

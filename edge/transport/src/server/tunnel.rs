@@ -12,6 +12,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::{close_frame::CloseFrameScanner, tapped_stream::TappedStream};
 use crate::{
+    time_limit::TimeLimit,
     timers::Deadline,
     upstream::{ClientStream, TunnelEvent, UpgradedIo, UpgradedPeer},
 };
@@ -19,7 +20,8 @@ use crate::{
 /// Read size of one direction; also the maximum held for a slow receiver.
 const COPY_BYTES: usize = 16 * 1024;
 
-/// Copies until both sides have closed, one fails, access is withdrawn, or both are idle for `idle`.
+/// Copies until both sides have closed, one fails, access is withdrawn, or both are idle for `idle` and for the
+/// idle timeout of the upstream.
 ///
 /// When one side closes, the other's sending half is shut down.
 pub(super) async fn tunnel(
@@ -35,16 +37,22 @@ pub(super) async fn tunnel(
     } = upstream;
     let mut client = TappedStream { stream, tap };
     client.report(TunnelEvent::FromClient(read.len() as u64));
-    let (mut backend, backend_read, _guard) = match peer {
-        UpgradedPeer::Upstream { io, read, guard } => (io, read, guard),
+    let (mut backend, backend_read, _guard, pause) = match peer {
+        UpgradedPeer::Upstream {
+            io,
+            read,
+            guard,
+            pause,
+        } => (io, read, guard, pause),
         UpgradedPeer::Local(serve) => return serve(Box::new(client), read).await,
     };
     let mut up = Direction::starting_with(read.freeze());
     let (mut scanner, mut has_failed) = (CloseFrameScanner::default(), false);
     scanner.scan(&backend_read);
     let mut down = Direction::starting_with(backend_read);
+    let idle = TimeLimit::new("the edge's idle limit for tunnels", idle).or_longer(pause);
     let deadline = Deadline::new();
-    deadline.arm(idle);
+    deadline.arm(idle.time);
     poll_fn(|cx| {
         if withdrawal
             .as_ref()
@@ -73,9 +81,11 @@ pub(super) async fn tunnel(
             return Poll::Ready(());
         }
         if up.moved + down.moved != before {
-            deadline.arm(idle);
+            deadline.arm(idle.time);
         }
-        deadline.poll_expired(cx)
+        deadline
+            .poll_expired(cx)
+            .map(|()| client.report(TunnelEvent::TimedOut(idle)))
     })
     .await;
 }

@@ -12,8 +12,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::{
-    TargetOptions, TimeoutPhase, UpstreamError, UpstreamTarget, UpstreamVersion, proxy::tunnel,
-    resolve::Resolver,
+    TargetOptions, UpstreamError, UpstreamTarget, UpstreamVersion, proxy::tunnel, resolve::Resolver,
 };
 use crate::io::Io;
 
@@ -41,7 +40,7 @@ pub(super) async fn connect(
     let timeout = target.options().connect_timeout;
     match tokio::time::timeout(timeout, connect_untimed(target, resolver)).await {
         Ok(connected) => connected,
-        Err(_) => Err(UpstreamError::Timeout(TimeoutPhase::Connect)),
+        Err(_) => Err(UpstreamError::connect_timeout(timeout)),
     }
 }
 

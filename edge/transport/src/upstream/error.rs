@@ -3,7 +3,7 @@
 use tidegate_net::ForbiddenAddress;
 use tidegate_policy::budget::{Resource, Shed};
 
-use crate::{body::BodyError, h1::HeadError};
+use crate::{body::BodyError, h1::HeadError, time_limit::TimeLimit};
 
 /// A request that got no response. What a client sees of it is decided elsewhere.
 #[derive(Debug, thiserror::Error)]
@@ -24,8 +24,8 @@ pub enum UpstreamError {
     #[error("TLS handshake with the upstream failed")]
     Tls(#[source] std::io::Error),
     /// A timeout expired.
-    #[error("the upstream timed out ({0})")]
-    Timeout(TimeoutPhase),
+    #[error("the upstream timed out ({0}): {1}")]
+    Timeout(TimeoutPhase, TimeLimit),
     /// The API has no connection or memory left, or no connection to the target became free in time.
     #[error(transparent)]
     Shed(#[from] Shed),
@@ -68,6 +68,10 @@ impl std::fmt::Display for TimeoutPhase {
 }
 
 impl UpstreamError {
+    pub(super) fn connect_timeout(time: std::time::Duration) -> Self {
+        Self::Timeout(TimeoutPhase::Connect, TimeLimit::connect(time))
+    }
+
     /// Whether no connection was obtained, so that the upstream has certainly not processed the request.
     pub fn is_connect_failure(&self) -> bool {
         matches!(
@@ -77,7 +81,7 @@ impl UpstreamError {
                 | Self::Connect(_)
                 | Self::Proxy(_)
                 | Self::Tls(_)
-                | Self::Timeout(TimeoutPhase::Connect)
+                | Self::Timeout(TimeoutPhase::Connect, _)
                 | Self::Shed(Shed(
                     Resource::EndpointConnections
                         | Resource::OpenFiles
@@ -88,7 +92,7 @@ impl UpstreamError {
 
     /// Whether this is a timeout (504), as opposed to another failure (502).
     pub fn is_timeout(&self) -> bool {
-        matches!(self, UpstreamError::Timeout(_))
+        matches!(self, UpstreamError::Timeout(..))
     }
 }
 

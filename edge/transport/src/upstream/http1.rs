@@ -14,6 +14,7 @@ use tidegate_policy::budget::{Permit, Resource};
 
 use super::pool::{LeasedConnection, Pool};
 use super::repeat::{KeptBody, tolerates_duplicate};
+use super::reuse::{logs_in_connection, may_close_unannounced};
 use super::{TimeoutPhase, UpstreamError, UpstreamReply};
 use crate::body::{BULK_FRAME_BYTES_MIN, Body, BodyError, SHORT_BYTES_MAX, STREAM_BUFFER_BYTES};
 use crate::expectation::Expectation;
@@ -23,6 +24,7 @@ use crate::h1::{
     poll_pump, request_head,
 };
 use crate::message::{RequestParts, Response};
+use crate::time_limit::TimeLimit;
 
 /// Limits of a response head; the same numbers that clients are held to.
 const RESPONSE_LIMITS: HeadLimits = HeadLimits {
@@ -145,7 +147,10 @@ async fn exchange(
                 unread_body: exchange.sending.map(|sending| Box::new(sending.body)),
             })
         }
-        Ok(head) => Ok(exchange.into_reply(head, upgrade)),
+        Ok(mut head) => {
+            head.keep_alive &= !logs_in_connection(&parts.headers);
+            Ok(exchange.into_reply(head, upgrade))
+        }
         Err(error) => Err(Failure {
             error,
             no_response_bytes: !waiting.has_response_bytes,
@@ -273,9 +278,12 @@ impl Exchange {
                 Poll::Ready(Ok(_)) => waiting.has_response_bytes = true,
                 Poll::Ready(Err(error)) => return Poll::Ready(Err(UpstreamError::Io(error))),
                 Poll::Pending => {
-                    let read_timeout = self.leased.target().options().read_timeout;
-                    let expired = self.poll_idle_timeout(read_timeout, cx);
-                    return expired.map(|()| Err(UpstreamError::Timeout(TimeoutPhase::Read)));
+                    let limit = waiting
+                        .request
+                        .read_limit(self.leased.target().options().read_timeout);
+                    let expired = self.poll_idle_timeout(limit.time, cx);
+                    return expired
+                        .map(|()| Err(UpstreamError::Timeout(TimeoutPhase::Read, limit)));
                 }
             }
         }
@@ -363,18 +371,6 @@ impl Exchange {
             self.leased.release();
         }
     }
-}
-
-/// A TLS handshake costs too much to assume this of every server.
-fn may_close_unannounced(headers: &Headers, has_tls: bool) -> bool {
-    is_event_stream(headers)
-        && (!has_tls || headers.find_text(&header::SERVER) == Some("llama.cpp"))
-}
-
-fn is_event_stream(headers: &Headers) -> bool {
-    let content_type = headers.find_text(&header::CONTENT_TYPE);
-    let media_type = content_type.and_then(|text| text.split(';').next());
-    media_type.is_some_and(|text| text.trim().eq_ignore_ascii_case("text/event-stream"))
 }
 
 fn is_interim(status: StatusCode) -> bool {
@@ -483,30 +479,12 @@ fn poll_decode(
             Poll::Ready(Ok(_)) => {}
             Poll::Pending => {
                 let expired = exchange.poll_idle_timeout(idle_timeout, cx);
-                return expired.map(|()| Err(BodyError::Timeout));
+                return expired.map(|()| {
+                    Err(BodyError::UpstreamTimeout(TimeLimit::response_pause(
+                        idle_timeout,
+                    )))
+                });
             }
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use http::HeaderValue;
-
-    use super::*;
-
-    #[test]
-    fn over_tls_only_a_stream_of_llama_cpp_ends_its_connection() {
-        for (server, media_type, expected) in [
-            ("llama.cpp", "text/event-stream", [true, true]),
-            ("llama.cpp", "application/json", [false, false]),
-            ("cloudflare", "text/event-stream", [true, false]),
-        ] {
-            let mut headers = Headers::default();
-            headers.set(header::SERVER, HeaderValue::from_static(server));
-            headers.set(header::CONTENT_TYPE, HeaderValue::from_static(media_type));
-            let found = [false, true].map(|has_tls| may_close_unannounced(&headers, has_tls));
-            assert_eq!(found, expected, "{server}, {media_type}");
         }
     }
 }

@@ -19,7 +19,7 @@ use hyper::client::conn::http2::Builder;
 use hyper_util::rt::{TokioIo, TokioTimer};
 
 use super::{
-    TimeoutPhase, UpstreamError, UpstreamReply, http1,
+    TargetOptions, TimeoutPhase, UpstreamError, UpstreamReply, http1,
     http2_connections::{Http2Connection, INITIAL_STREAMS},
     http2_memory::counted,
     http2_upload::{Upload, UploadState},
@@ -32,12 +32,16 @@ use crate::{
     h1::{strip_for_http2, strip_hop_by_hop},
     message::{self, RequestParts},
     runtime::LocalExecutor,
+    time_limit::TimeLimit,
     timers::Deadline,
 };
 
 /// Idle time after which an upstream is pinged, and the timeout for its acknowledgement.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// gRPC servers close a connection at the fourth ping without a response between, unless pings are five minutes apart.
+const QUIET_PING_INTERVAL: Duration = Duration::from_secs(310);
 
 /// Largest response header list in bytes.
 const HEADER_LIST_BYTES_MAX: u32 = 64 * 1024;
@@ -68,8 +72,9 @@ pub(super) async fn send(
     let is_repeatable = usage.has_responded.get() && tolerates_duplicate(pool, &parts);
     // An unprocessed request of any method can be repeated. A gRPC call has no length, so the start of each stream is kept.
     let copy = KeptBody::of(&mut body, &parts, true, pool).map(|body| (parts.clone(), body));
+    let limit = parts.read_limit(pool.target.options().read_timeout);
     let request = translate(pool, parts, body)?;
-    let failure = match exchange(pool, connection, request).await {
+    let failure = match exchange(pool, connection, request, limit).await {
         Ok(reply) => return Ok(reply),
         Err(failure) => failure,
     };
@@ -89,7 +94,7 @@ pub(super) async fn send(
         _ => return Err(failure.error),
     };
     match ready(pool).await? {
-        Ready::Http2(connection) => exchange(pool, connection, retry)
+        Ready::Http2(connection) => exchange(pool, connection, retry, limit)
             .await
             .map_err(|failure| failure.error),
         // Do not retry the same request in another protocol on an upstream that has just spoken
@@ -131,15 +136,15 @@ async fn exchange(
     pool: &Pool,
     mut connection: Http2Connection,
     request: Request<Body>,
+    limit: TimeLimit,
 ) -> Result<UpstreamReply, Failure> {
-    let options = pool.target.options();
     let progress = Rc::new(UploadState {
         read_deadline: Deadline::new(),
-        read_timeout: options.read_timeout,
+        read_timeout: limit.time,
         failure: RefCell::default(),
     });
     let stream = connection.begin(&progress);
-    progress.read_deadline.arm(options.read_timeout);
+    progress.read_deadline.arm(limit.time);
     let request = request.map(|body| Upload::of(body, &progress));
     let mut sending = pin!(connection.sender.try_send_request(request));
     let outcome = poll_fn(|cx| match sending.as_mut().poll(cx) {
@@ -157,7 +162,7 @@ async fn exchange(
     }
     let response = match outcome {
         None => {
-            let error = UpstreamError::Timeout(TimeoutPhase::Read);
+            let error = UpstreamError::Timeout(TimeoutPhase::Read, limit);
             return Err(Failure {
                 error,
                 unsent: None,
@@ -174,12 +179,12 @@ async fn exchange(
     };
     connection.usage.has_responded.set(true);
     progress.read_deadline.disarm();
-    let idle_timeout = options.idle_timeout;
+    let pause = TimeLimit::response_pause(pool.target.options().idle_timeout);
     let mut response = response.map(|incoming| {
         if incoming.is_end_stream() {
             return Body::Empty;
         }
-        let body = Http2Body::new(incoming, Sender::Upstream, None, idle_timeout);
+        let body = Http2Body::new(incoming, Sender::Upstream, None, pause);
         counted(Body::Http2(Box::new(body.with_stream(stream))), pool)
     });
     strip_hop_by_hop(response.headers_mut());
@@ -235,9 +240,18 @@ async fn ready(pool: &Rc<Pool>) -> Result<Ready, UpstreamError> {
 /// Copies a connect error for another request.
 fn copy_error(failure: &UpstreamError) -> UpstreamError {
     match failure {
-        UpstreamError::Timeout(phase) => UpstreamError::Timeout(*phase),
+        UpstreamError::Timeout(phase, limit) => UpstreamError::Timeout(*phase, *limit),
         UpstreamError::Shed(shed) => UpstreamError::Shed(*shed),
         other => UpstreamError::Connect(io::Error::other(other.to_string())),
+    }
+}
+
+/// Pings must not end a stream that its timeouts allow to be quiet.
+fn ping_interval(options: &TargetOptions) -> Duration {
+    if options.read_timeout.max(options.idle_timeout) > 3 * PING_INTERVAL {
+        QUIET_PING_INTERVAL
+    } else {
+        PING_INTERVAL
     }
 }
 
@@ -248,12 +262,13 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
         let leased = slot.map(|slot| pool.adopt(connected.io, slot, permit));
         return Ok(Ready::Http1(leased));
     }
+    let ping_interval = ping_interval(pool.target.options());
     let options = pool.target.options().http2;
     let mut builder = Builder::new(LocalExecutor);
     builder
         .timer(TokioTimer::new())
         .initial_max_send_streams(INITIAL_STREAMS)
-        .keep_alive_interval(PING_INTERVAL)
+        .keep_alive_interval(ping_interval)
         .keep_alive_timeout(PING_TIMEOUT)
         .max_header_list_size(HEADER_LIST_BYTES_MAX);
     let window = pool.windows.connection_bytes;
@@ -277,7 +292,7 @@ async fn open(pool: &Rc<Pool>, slot: Option<ConnectionPermit>) -> Result<Ready, 
     let timeout = pool.target.options().connect_timeout;
     let (sender, driver) = match tokio::time::timeout(timeout, handshake).await {
         Ok(result) => result.map_err(UpstreamError::Http2)?,
-        Err(_) => return Err(UpstreamError::Timeout(TimeoutPhase::Connect)),
+        Err(_) => return Err(UpstreamError::connect_timeout(timeout)),
     };
     let open = pool.metrics.upstream_connection(permit);
     let driver = Rc::new(RefCell::new(driver));

@@ -18,6 +18,7 @@ mod renewal;
 mod repeat;
 mod reply;
 mod resolve;
+mod reuse;
 mod stores;
 mod target;
 mod tls;

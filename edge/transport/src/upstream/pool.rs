@@ -410,6 +410,9 @@ impl LeasedConnection {
             io,
             read: incoming.bytes.freeze(),
             guard: open,
+            pause: crate::time_limit::TimeLimit::response_pause(
+                self.pool.target.options().idle_timeout,
+            ),
         })
     }
 }

@@ -6,7 +6,7 @@ use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::metrics::UpstreamConnectionGuard;
-use crate::{io::Io, message::Response, withdrawal::Withdrawal};
+use crate::{io::Io, message::Response, time_limit::TimeLimit, withdrawal::Withdrawal};
 
 /// An upstream's response, boxed like [`crate::server::Reply`].
 #[derive(Debug)]
@@ -38,6 +38,8 @@ pub enum TunnelEvent {
     UpstreamFailed,
     /// The client's access was withdrawn.
     Withdrawn,
+    /// Both sides were idle for too long.
+    TimedOut(TimeLimit),
 }
 
 pub(crate) type TunnelTap = Box<dyn FnMut(TunnelEvent)>;
@@ -49,6 +51,8 @@ pub(crate) enum UpgradedPeer {
         read: Bytes,
         /// Keeps the connection counted, in its API's share and in metrics.
         guard: UpstreamConnectionGuard,
+        /// How long the upstream may be idle.
+        pause: TimeLimit,
     },
     Local(Box<LocalProtocol>),
 }

@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
 use rustls::crypto::{CryptoProvider, verify_tls12_signature, verify_tls13_signature};
 use rustls::server::ParsedCertificate;
 use rustls::{
@@ -111,7 +111,7 @@ pub(super) fn client_config(
         .with_safe_default_protocol_versions()
         .map_err(TlsError::Rustls)?;
     let builder = match options.verification {
-        Verification::Full if options.alt_names.is_empty() => {
+        Verification::Full if options.alt_names.is_empty() && options.roots.is_none() => {
             builder.with_root_certificates(roots(options)?)
         }
         Verification::Full | Verification::AnyName | Verification::TrustAll => {
@@ -123,6 +123,9 @@ pub(super) fn client_config(
                 .dangerous()
                 .with_custom_certificate_verifier(Arc::new(CustomVerifier {
                     roots,
+                    own_roots: options.roots.clone().unwrap_or_default(),
+                    checks_server_name: options.verification == Verification::Full
+                        && options.alt_names.is_empty(),
                     alt_names: options.alt_names.clone(),
                     provider,
                 }))
@@ -190,12 +193,14 @@ fn system_roots() -> Result<Arc<RootCertStore>, TlsError> {
     }
 }
 
-/// Ignores the server's name. Verifies the chain if there are roots, and alternative names if there
-/// are any. Always verifies that the peer holds its certificate's key.
+/// Verifies the chain if there are roots, and alternative names if there are any. Always verifies that the peer holds its certificate's key.
 #[derive(Debug)]
 struct CustomVerifier {
     alt_names: Vec<AltName>,
     roots: Option<Arc<RootCertStore>>,
+    /// The certificates of the trust store, which a server may present itself.
+    own_roots: Vec<CertificateDer<'static>>,
+    checks_server_name: bool,
     provider: Arc<CryptoProvider>,
 }
 
@@ -204,20 +209,28 @@ impl ServerCertVerifier for CustomVerifier {
         &self,
         end_entity: &CertificateDer<'_>,
         intermediates: &[CertificateDer<'_>],
-        _server_name: &ServerName<'_>,
+        server_name: &ServerName<'_>,
         _ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
         if let Some(roots) = &self.roots {
             let certificate = ParsedCertificate::try_from(end_entity)?;
             let algorithms = self.provider.signature_verification_algorithms.all;
-            verify_server_cert_signed_by_trust_anchor(
+            let verified = verify_server_cert_signed_by_trust_anchor(
                 &certificate,
                 roots,
                 intermediates,
                 now,
                 algorithms,
-            )?;
+            );
+            match verified {
+                // OpenSSL marks a self-signed certificate as an authority. Its dates are checked before that mark.
+                Err(error) if is_authority(&error) && self.own_roots.contains(end_entity) => {}
+                other => other?,
+            }
+            if self.checks_server_name {
+                verify_server_name(&certificate, server_name)?;
+            }
         }
         let names = &self.alt_names;
         if !names.is_empty() && !names.iter().any(|name| name.is_in(end_entity)) {
@@ -251,4 +264,14 @@ impl ServerCertVerifier for CustomVerifier {
             .signature_verification_algorithms
             .supported_schemes()
     }
+}
+
+fn is_authority(error: &rustls::Error) -> bool {
+    let rustls::Error::InvalidCertificate(CertificateError::Other(cause)) = error else {
+        return false;
+    };
+    matches!(
+        cause.0.downcast_ref(),
+        Some(webpki::Error::CaUsedAsEndEntity)
+    )
 }

@@ -282,7 +282,7 @@ fn an_upload_may_be_slower_than_the_upstream() {
             let pieces = || vec![Ok("first"), Ok("last")];
             post(version, false, pieces()).await.unwrap();
             let silence = post(version, true, pieces()).await;
-            let expected = matches!(silence, Err(UpstreamError::Timeout(TimeoutPhase::Read)));
+            let expected = matches!(silence, Err(UpstreamError::Timeout(TimeoutPhase::Read, _)));
             assert!(expected, "{version:?}: {silence:?}");
         });
     }
@@ -292,9 +292,12 @@ fn an_upload_may_be_slower_than_the_upstream() {
 fn failed_upload_is_not_an_upstream_error() {
     for version in [UpstreamVersion::Http1, UpstreamVersion::Http2] {
         run(async {
-            let pieces = vec![Ok("first"), Err(BodyError::Timeout)];
+            let pieces = vec![Ok("first"), Err(BodyError::ClientAborted)];
             let failure = post(version, false, pieces).await;
-            let expected = matches!(failure, Err(UpstreamError::RequestBody(BodyError::Timeout)));
+            let expected = matches!(
+                failure,
+                Err(UpstreamError::RequestBody(BodyError::ClientAborted))
+            );
             assert!(expected, "{version:?}: {failure:?}");
         });
     }
@@ -320,7 +323,10 @@ fn requests_to_an_upstream_that_cannot_be_reached_fail_together() {
         let sent = join_all((0..5).map(|_| pools.send(&target, request(Method::GET)))).await;
         assert!(started.elapsed() < timeout, "{:?}", started.elapsed());
         for failure in sent {
-            let is_timeout = matches!(failure, Err(UpstreamError::Timeout(TimeoutPhase::Connect)));
+            let is_timeout = matches!(
+                failure,
+                Err(UpstreamError::Timeout(TimeoutPhase::Connect, _))
+            );
             assert!(is_timeout, "{failure:?}");
         }
     });
@@ -540,7 +546,7 @@ fn distinguishes_timeout_from_connection_refused() {
         let target = UpstreamTarget::intern(options(silent)).unwrap();
         let error = get(&pools, &target).await.unwrap_err();
         assert!(
-            matches!(error, UpstreamError::Timeout(TimeoutPhase::Read)),
+            matches!(error, UpstreamError::Timeout(TimeoutPhase::Read, _)),
             "{error:?}"
         );
         let closed = TcpListener::bind("127.0.0.1:0")
@@ -576,7 +582,7 @@ fn a_body_that_stalls_ends_with_a_timeout() {
             .await
             .unwrap();
         let error = reply.response.body.collect(100).await.unwrap_err();
-        assert!(matches!(error, BodyError::Timeout), "{error:?}");
+        assert!(matches!(error, BodyError::UpstreamTimeout(_)), "{error:?}");
     });
 }
 

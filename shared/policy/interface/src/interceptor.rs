@@ -12,8 +12,13 @@ use crate::{exchange::Exchange, future::BoxFuture, outcome::Failure, services::S
 /// A request step adds one to [`Exchange::interceptors`]; the last one added is the outermost. The
 /// request's headers and content stay in the exchange after a call, so that it can be retried.
 pub trait Interceptor: Send + Sync + fmt::Debug {
-    /// Whether it may send the request more than once. The body is then buffered, or recorded as it passes if it is a stream.
+    /// Whether it may send the request more than once. A short body is then buffered, and any other is recorded as it passes.
     fn repeats_request(&self) -> bool {
+        false
+    }
+
+    /// Whether it may read or keep the body of the response, which must then not be compressed.
+    fn reads_response(&self) -> bool {
         false
     }
 

@@ -171,6 +171,12 @@ impl fmt::Debug for CompiledPolicy {
 
 /// A policy that never waits.
 pub trait InlinePolicy: Send + Sync {
+    /// Returns whether the heads show that the step has no use for the body of `phase`. It then runs without that body, if
+    /// that is a stream or long.
+    fn ignores_body(&self, _phase: Phase, _exchange: &Exchange) -> bool {
+        false
+    }
+
     /// Runs before the endpoint is called.
     fn on_request(&self, _exchange: &mut Exchange) -> Outcome {
         Outcome::Continue
@@ -194,7 +200,12 @@ pub trait AsyncPolicy: Send + Sync {
         false
     }
 
-    /// Returns whether the heads show that the step would do nothing. A stream then passes it without being buffered.
+    /// See [`InlinePolicy::ignores_body`].
+    fn ignores_body(&self, _phase: Phase, _exchange: &Exchange) -> bool {
+        false
+    }
+
+    /// Returns whether the heads show that the step would do nothing. A stream or a long body then passes it without being buffered.
     fn ignores(&self, _exchange: &Exchange) -> bool {
         false
     }

@@ -72,11 +72,11 @@ fn timeouts_replace_or_extend_that_of_the_edge() {
         let rule = json!({"timeouts": timeouts, "retry": {"attempts": 2}});
         let action = compile(rule, "api", &Upstreams::default()).unwrap();
         let limit = only_backend(&action)
-            .timeout?
+            .timeout
             .limit(Some(Duration::from_secs(30)));
-        limit.map(|limit| limit.as_secs())
+        limit.map(|limit| limit.time.as_secs())
     };
-    assert_eq!(seconds(json!({})), None);
+    assert_eq!(seconds(json!({})), Some(30));
     assert_eq!(seconds(json!({"requestMs": 90_000})), Some(90));
     assert_eq!(seconds(json!({"backendRequestMs": 60_000})), Some(210));
     assert!(seconds(json!({"requestMs": 0})) >= Some(24 * 3600));

@@ -14,18 +14,18 @@ use tidegate_edge_core::{
     endpoint::time_limit,
     node::NodeInfo,
 };
-use tidegate_edge_transport::upstream::ClientIdentity;
+use tidegate_edge_transport::{time_limit::TimeLimit, upstream::ClientIdentity};
 use tidegate_model::{
     ApiId,
     gateway::{RouteCors, Rule, Timeouts, Upstream},
 };
 
 use crate::{
-    compile::backend::{Backend, RequestTimeout, ResponseLimits},
+    compile::backend::{Backend, RULE_ATTEMPT_SETTING, RequestTimeout, ResponseLimits},
     cors::Cors,
     endpoint::{
         Endpoints, Failover,
-        upstream::{Groups, UpstreamSpec},
+        upstream::{Groups, IDLE_TIMEOUT, READ_TIMEOUT, UpstreamSpec},
     },
 };
 
@@ -125,19 +125,26 @@ impl Settings {
         let cors = self.cors.as_deref().map(Cors::of_route).transpose();
         let attempt_ms = self.timeouts.backend_request_ms.unwrap_or(0);
         let attempts_ms = attempt_ms.saturating_mul(u64::from(self.retries) + 1);
+        let timeout = match (self.timeouts.request_ms, self.timeouts.backend_request_ms) {
+            (Some(millis), _) => RequestTimeout::OfRule(limit(millis)),
+            (None, Some(_)) => RequestTimeout::Extended(limit(attempts_ms)),
+            (None, None) => RequestTimeout::OfEdge,
+        };
         Ok(Backend {
             endpoints,
-            failover: (self.retries > 0 || attempt_ms > 0)
-                .then(|| Failover::without_circuit(self.retries, limit(attempt_ms))),
+            failover: (self.retries > 0 || attempt_ms > 0).then(|| {
+                Failover::without_circuit(
+                    self.retries,
+                    TimeLimit::new(RULE_ATTEMPT_SETTING, limit(attempt_ms)),
+                )
+            }),
             cors: cors.map_err(|(field, error)| rejection(&format!("cors.{field}"), &error))?,
-            timeout: match self.timeouts.request_ms {
-                Some(millis) => Some(RequestTimeout::Fixed(limit(millis))),
-                None => self
-                    .timeouts
-                    .backend_request_ms
-                    .map(|_| RequestTimeout::Extended(limit(attempts_ms))),
+            timeout,
+            read_timeout: match timeout {
+                RequestTimeout::OfEdge => READ_TIMEOUT.time,
+                _ => limit(attempt_ms),
             },
-            read_timeout: limit(attempt_ms),
+            idle_timeout: IDLE_TIMEOUT,
             response_limits: ResponseLimits::of(&self.timeouts),
         })
     }
@@ -192,6 +199,6 @@ mod tests {
             retries: 0,
         };
         let backend = settings.compile(Endpoints::default()).unwrap();
-        assert!(matches!(backend.timeout, Some(RequestTimeout::Extended(it)) if it == limit(0)));
+        assert_eq!(backend.timeout, RequestTimeout::Extended(limit(0)));
     }
 }

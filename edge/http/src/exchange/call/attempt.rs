@@ -1,15 +1,13 @@
 //! One call to one endpoint.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{sync::Arc, time::Instant};
 
 use http::header::{ACCEPT_ENCODING, HeaderValue, SET_COOKIE};
 use tidegate_edge_core::spans::finish_client_span;
 use tidegate_edge_transport::{
     body::Body,
     message::{RequestParts, Response},
+    time_limit::TimeLimit,
     upstream::{UpstreamError, UpstreamReply},
 };
 use tidegate_policy::{Exchange, ExchangeResponse, Failure, RequestStream as _};
@@ -25,9 +23,10 @@ use crate::{
     endpoint::{Destination, RuledGroup},
     exchange::{
         failures::{connection_error, no_endpoint, upstream_failure},
+        location::{ClientUrl, has_destination, map_destination},
         outcome::Class,
     },
-    forwarded_headers::{filter_trailers, remove_shadowing},
+    forwarded_headers::{Hop, filter_trailers, remove_shadowing},
     metrics::upstream_error_kind,
 };
 
@@ -44,7 +43,7 @@ pub(in crate::exchange) enum AttemptError {
     /// The endpoint did not respond to a request whose client had stopped sending.
     Stalled(UpstreamError),
     /// No response head came within the time of one attempt.
-    Slow,
+    Slow(TimeLimit),
 }
 
 impl AttemptError {
@@ -57,7 +56,7 @@ impl AttemptError {
             | AttemptError::Stalled(error) => {
                 upstream_failure(&error, exchange.request.body_limit.as_deref())
             }
-            AttemptError::Slow => Box::new(connection_error()),
+            AttemptError::Slow(limit) => Box::new(connection_error().with_cause(limit)),
         }
     }
 
@@ -66,7 +65,7 @@ impl AttemptError {
         match self {
             Self::NoEndpoint | Self::Request(_) => false,
             Self::Upstream(error) => !error.is_connect_failure(),
-            Self::Redirect(_) | Self::Stalled(_) | Self::Slow => true,
+            Self::Redirect(_) | Self::Stalled(_) | Self::Slow(_) => true,
         }
     }
 
@@ -113,11 +112,43 @@ pub(in crate::exchange) async fn attempt(
     transfer: &mut Transfer<'_>,
     follow: impl FnOnce(&mut ExchangeResponse, &mut Body),
 ) -> Result<(), AttemptError> {
-    let (gateway, backend) = (transfer.gateway, transfer.route.backend);
     let destination = next_destination(exchange, transfer).ok_or(AttemptError::NoEndpoint)?;
+    attempt_at(destination, exchange, transfer, follow).await
+}
+
+/// As [`attempt`], with a destination from [`next_destination`].
+pub(super) async fn attempt_at<'s>(
+    destination: Destination<'s>,
+    exchange: &mut Exchange,
+    transfer: &mut Transfer<'s>,
+    follow: impl FnOnce(&mut ExchangeResponse, &mut Body),
+) -> Result<(), AttemptError> {
+    let (gateway, backend) = (transfer.gateway, transfer.route.backend);
     let (target, group) = (destination.target(), destination.group);
     let endpoint = destination.endpoint.clone();
     let mut parts = build_head(exchange, &destination)?;
+    // The rule of a route passes requests unchanged, and has no endpoints of the API.
+    if has_destination(&parts.method)
+        && destination.path.is_none()
+        && std::ptr::eq(backend, &raw const transfer.route.served.api.backend)
+    {
+        map_destination(
+            &mut parts.headers,
+            transfer.route,
+            &endpoint,
+            &ClientUrl::of(&exchange.request),
+        );
+    }
+    // A log of the payload needs plain content too.
+    if endpoint.propagated.accept_encoding
+        && (transfer.steps_read_response
+            || transfer
+                .capture
+                .as_ref()
+                .is_some_and(|capture| capture.has_payloads()))
+    {
+        parts.headers.discard(&ACCEPT_ENCODING);
+    }
     complete_head(&mut parts, exchange, transfer);
     let spans = transfer.spans.as_deref_mut();
     let span = spans.and_then(|spans| spans.attempt(&endpoint.name, target, &mut parts));
@@ -132,13 +163,17 @@ pub(in crate::exchange) async fn attempt(
     transfer.delivered_calls = transfer.delivered_calls.saturating_add(1);
     let sending = gateway.pools.send_parts(target, &mut parts, body);
     let sent = match &backend.failover {
-        None => Some(sending.await),
+        None => Ok(sending.await),
         Some(failover) => within(failover.slow_call, transfer, Box::pin(sending)).await,
     };
     let duration = started.elapsed();
-    let status = sent
-        .as_ref()
-        .and_then(|sent| Some(sent.as_ref().ok()?.response.status));
+    let status = match &sent {
+        Ok(Ok(reply)) => Some(reply.response.status),
+        _ => None,
+    };
+    if let (Ok(sent), None) = (&sent, &destination.target_override) {
+        endpoint.reachability.record(sent.as_ref().err());
+    }
     endpoint
         .traffic
         .count(gateway.metrics.number(), status, duration);
@@ -154,8 +189,9 @@ pub(in crate::exchange) async fn attempt(
         duration,
     });
     let mut reply = match sent {
-        Some(Ok(reply)) => reply,
-        failed => return Err(fail(failed.and_then(Result::err), transfer)),
+        Ok(Ok(reply)) => reply,
+        Ok(Err(error)) => return Err(fail(AttemptError::Upstream(error), transfer)),
+        Err(limit) => return Err(fail(AttemptError::Slow(limit), transfer)),
     };
     let head = || Class::of_response(reply.response.status, &reply.response.headers);
     let open = transfer
@@ -187,7 +223,10 @@ pub(super) fn complete_head(
     transfer: &Transfer<'_>,
 ) {
     let forwarding = &transfer.gateway.context.settings.forwarding;
-    forwarding.add_headers(&exchange.request, transfer.peer, &mut parts.headers);
+    forwarding.add_headers(
+        Hop::of(&exchange.request, transfer.peer),
+        &mut parts.headers,
+    );
     if transfer.reads_response {
         // Without the header, an endpoint may choose any coding.
         parts
@@ -196,6 +235,7 @@ pub(super) fn complete_head(
     }
     remove_shadowing(&mut parts.headers, &exchange.request.unusual_names);
     parts.interim = transfer.interim.clone();
+    parts.read_timeout = transfer.read_timeout;
 }
 
 /// Returns the body of an attempt. From here on, the attempt counts towards an ejection.
@@ -243,31 +283,38 @@ fn start_body(
 /// Gives up `sending` when the endpoint has taken `limit`. The time in which an upload waits for its client counts only
 /// under the timeout of a rule.
 async fn within<F: Future + Unpin>(
-    limit: Duration,
+    limit: TimeLimit,
     transfer: &Transfer<'_>,
     mut sending: F,
-) -> Option<F::Output> {
-    let mut left = limit;
+) -> Result<F::Output, TimeLimit> {
+    let mut left = limit.time;
     loop {
-        match tokio::time::timeout(left, &mut sending).await {
-            Ok(sent) => return Some(sent),
-            Err(_elapsed) if transfer.route.backend.response_limits.attempt().is_some() => {
-                return None;
-            }
-            Err(_elapsed) => {
-                left = limit.checked_sub(transfer.recorded.as_ref()?.endpoint_wait())?
-            }
+        if let Ok(sent) = tokio::time::timeout(left, &mut sending).await {
+            return Ok(sent);
         }
+        let is_of_rule = transfer.route.backend.response_limits.attempt().is_some();
+        let upload = transfer
+            .recorded
+            .as_ref()
+            .filter(|_| !is_of_rule)
+            .ok_or(limit)?;
+        left = limit
+            .time
+            .checked_sub(upload.endpoint_wait())
+            .ok_or(limit)?;
     }
 }
 
-/// Records an attempt without a response. One without an `error` was too slow.
-fn fail(error: Option<UpstreamError>, transfer: &mut Transfer<'_>) -> AttemptError {
-    let error = error.inspect(|error| transfer.gateway.metrics.upstream_failed(error));
+/// Records an attempt without a response.
+fn fail(error: AttemptError, transfer: &mut Transfer<'_>) -> AttemptError {
+    if let AttemptError::Upstream(error) = &error {
+        transfer.gateway.metrics.upstream_failed(error);
+    }
     let error = match (error, &transfer.recorded) {
-        (Some(error), Some(upload)) if upload.is_stalled() => AttemptError::Stalled(error),
-        (Some(error), _) => AttemptError::Upstream(error),
-        (None, _) => AttemptError::Slow,
+        (AttemptError::Upstream(error), Some(upload)) if upload.is_stalled() => {
+            AttemptError::Stalled(error)
+        }
+        (error, _) => error,
     };
     transfer.delivered_calls -= u8::from(!error.may_be_processed());
     // A client that leaves with its request open fails the upload. Dropping that call counts it as abandoned.

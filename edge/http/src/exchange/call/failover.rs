@@ -5,9 +5,7 @@ use tidegate_edge_transport::upstream::UpstreamError;
 use tidegate_policy::{Exchange, Failure};
 
 use super::{
-    attempt::{AttemptError, attempt},
-    request_head::method,
-    transfer::Transfer,
+    attempt::AttemptError, connect::attempt_reachable, request_head::method, transfer::Transfer,
 };
 use crate::endpoint::{Failover, Permit};
 
@@ -64,7 +62,7 @@ pub(in crate::exchange) async fn run<'s, A: Attempts<'s>>(
             return last;
         }
         // When endpoints hang, few clients wait for the last attempt.
-        if matches!(last, Err(AttemptError::Slow)) {
+        if matches!(last, Err(AttemptError::Slow(_))) {
             permit.has_failed = Some(true);
         }
         transfer.discard_response(exchange, &before);
@@ -93,7 +91,7 @@ pub(in crate::exchange) async fn forward(
     exchange: &mut Exchange,
     transfer: &mut Transfer<'_>,
 ) -> Result<(), Box<Failure>> {
-    // First, because a slow client must not hold the circuit's trial call.
+    // First, because a slow client with a short body must not hold the circuit's trial call.
     transfer.keep_request(exchange).await?;
     match run(&mut Forwarding, "", exchange, transfer).await {
         Ok(_status) => Ok(()),
@@ -108,7 +106,7 @@ impl<'s> Attempts<'s> for Forwarding {
     const COUNTS_SERVER_ERRORS: bool = false;
 
     async fn attempt(&mut self, exchange: &mut Exchange, transfer: &mut Transfer<'s>) -> Attempted {
-        attempt(exchange, transfer, |_, _| ()).await?;
+        attempt_reachable(None, exchange, transfer).await?;
         Ok(exchange.response.status)
     }
 
@@ -131,7 +129,7 @@ fn describe(error: &AttemptError) -> String {
     match error {
         AttemptError::NoEndpoint => "no endpoint is alive".to_owned(),
         AttemptError::Request(_) => "the request cannot be sent".to_owned(),
-        AttemptError::Slow => "no response head within the slow call duration".to_owned(),
+        AttemptError::Slow(limit) => limit.to_string(),
         AttemptError::Upstream(error)
         | AttemptError::Redirect(error)
         | AttemptError::Stalled(error) => chain(error),

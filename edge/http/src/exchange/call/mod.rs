@@ -4,6 +4,7 @@ mod attempt;
 mod balancing;
 mod body_limit;
 mod classify;
+mod connect;
 mod ejection;
 pub(super) mod failover;
 pub(super) mod mirror;
@@ -16,6 +17,7 @@ mod transfer;
 
 pub(super) use self::{
     attempt::{AttemptError, attempt},
+    connect::attempt_reachable,
     request_head::apply_endpoint_headers,
     transfer::{EndpointCall, Transfer},
 };

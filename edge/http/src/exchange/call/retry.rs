@@ -1,20 +1,22 @@
-//! The attempts of a route's request: another endpoint after a connect failure, and the retries of its rule.
+//! The attempts of a route's request: the retries of its rule.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use tidegate_edge_core::discovery::{DiscoveredGroup, DiscoveryReport};
 use tidegate_model::gateway::Retry;
 use tidegate_policy::{Exchange, Failure};
 
 use super::{
-    attempt::{AttemptError, attempt, next_destination},
+    attempt::AttemptError,
+    connect::attempt_reachable,
     failover::{self, Attempted, Attempts},
     transfer::Transfer,
 };
-use crate::exchange::failures::{no_endpoint, request_timeout};
-
-/// The endpoints that one attempt tries to connect to.
-const CONNECTS_MAX: usize = 10;
+use crate::{
+    compile::RequestTimeout,
+    endpoint::upstream::READ_TIMEOUT,
+    exchange::failures::{no_endpoint, request_timeout},
+};
 
 /// Calls the backend, with `path` instead of the request's, and leaves the last response in the exchange.
 pub(in crate::exchange) async fn forward(
@@ -23,8 +25,11 @@ pub(in crate::exchange) async fn forward(
     exchange: &mut Exchange,
     transfer: &mut Transfer<'_>,
 ) -> Result<(), Box<Failure>> {
-    // A connect failure leaves the body unread, so only retries need a copy.
+    // Only retries need a copy. Without one, this still tells a slow client from a slow endpoint.
     transfer.record_request(exchange, retry.map_or(0, |_| transfer.bytes_max()));
+    if transfer.route.backend.timeout == RequestTimeout::OfEdge && transfer.timeout().is_none() {
+        transfer.read_timeout = Some(&READ_TIMEOUT);
+    }
     let mut attempts = RouteAttempts {
         retry,
         path,
@@ -32,7 +37,7 @@ pub(in crate::exchange) async fn forward(
     };
     match failover::run(&mut attempts, "", exchange, transfer).await {
         Ok(_status) => Ok(()),
-        Err(AttemptError::Slow) => Err(request_timeout()),
+        Err(AttemptError::Slow(limit)) => Err(request_timeout(limit)),
         Err(AttemptError::NoEndpoint) => Err(without_endpoints(transfer)),
         Err(error) => Err(error.into_failure(exchange)),
     }
@@ -64,28 +69,8 @@ impl<'s> Attempts<'s> for RouteAttempts<'_> {
         if let Some(millis) = self.backoff_ms {
             tokio::time::sleep(Duration::from_millis(millis)).await;
         }
-        let mut connects = 1;
-        loop {
-            if let Some(path) = self.path {
-                let mut next =
-                    next_destination(exchange, transfer).ok_or(AttemptError::NoEndpoint)?;
-                // A step that routes the request has chosen its whole path.
-                next.path.get_or_insert_with(|| (path.to_owned(), None));
-                transfer.balancing.set_next(next, exchange);
-            }
-            let Err(error) = attempt(exchange, transfer, |_, _| ()).await else {
-                return Ok(exchange.response.status);
-            };
-            let tries_another = connects < CONNECTS_MAX
-                && error.is_endpoint_fault()
-                && !error.may_be_processed()
-                && transfer.is_repeatable(exchange)
-                && has_untried_endpoint(transfer);
-            if !tries_another {
-                return Err(error);
-            }
-            connects += 1;
-        }
+        attempt_reachable(self.path, exchange, transfer).await?;
+        Ok(exchange.response.status)
     }
 
     /// The author of the rule has asked for retries, and can match methods.
@@ -103,16 +88,4 @@ impl<'s> Attempts<'s> for RouteAttempts<'_> {
             Err(error) => error.is_endpoint_fault(),
         }
     }
-}
-
-fn has_untried_endpoint(transfer: &Transfer<'_>) -> bool {
-    let last = transfer.called.as_ref().map(|called| &called.destination);
-    let Some(last) = last.filter(|last| last.target_override.is_none()) else {
-        return false;
-    };
-    let groups = transfer.route.backend.endpoints.groups().iter();
-    groups.flat_map(|group| group.endpoints()).any(|endpoint| {
-        let mut tried = transfer.balancing.tried.iter().chain([&*last.endpoint]);
-        !tried.any(|tried| Arc::ptr_eq(tried, &endpoint))
-    })
 }

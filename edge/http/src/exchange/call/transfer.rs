@@ -8,6 +8,7 @@ use tidegate_edge_messages::StreamFailure;
 use tidegate_edge_transport::{
     body::{Body, RecordedBody},
     message::InterimResponses,
+    time_limit::TimeLimit,
     upstream::UpgradedIo,
 };
 use tidegate_policy::{Exchange, ExchangeResponse, Failure, Headers, RequestStream, Services};
@@ -27,6 +28,9 @@ use crate::{
         worker_snapshot::Route,
     },
 };
+
+/// A response of unknown length may never end, and the client gets nothing of it while a step waits for its end.
+const WHOLE_RESPONSE_TIME_MIN: Duration = Duration::from_secs(60);
 
 /// A call that was made, for the access log.
 #[derive(Debug)]
@@ -52,6 +56,8 @@ pub(in crate::exchange) struct Transfer<'s> {
     pub(super) recorded: Option<Rc<RecordedBody>>,
     /// Where the endpoint's interim responses go.
     pub(in crate::exchange) interim: InterimResponses,
+    /// Replaces the read timeout of the endpoints.
+    pub(super) read_timeout: Option<&'static TimeLimit>,
     pub(in crate::exchange) balancing: Balancing<'s>,
     /// The call that waits for its response head, if its group ejects endpoints.
     pub(super) awaited: Option<Box<AwaitedCall>>,
@@ -60,6 +66,8 @@ pub(in crate::exchange) struct Transfer<'s> {
     pub(super) delivered_calls: u8,
     /// Whether the protocol reads responses as they pass, so that they must not be compressed.
     pub(in crate::exchange) reads_response: bool,
+    /// Whether a step may read the response, so that the client's codings must not be offered to the endpoint.
+    pub(in crate::exchange) steps_read_response: bool,
     /// Whether the response holds the responder's headers, in addition to those that request steps
     /// set.
     pub(in crate::exchange) has_responded: bool,
@@ -104,11 +112,13 @@ impl<'s> Transfer<'s> {
             request_body,
             recorded: None,
             interim,
+            read_timeout: None,
             balancing: Balancing::default(),
             awaited: None,
             called: None,
             delivered_calls: 0,
             reads_response: false,
+            steps_read_response: false,
             has_responded: false,
             response_body: Body::Empty,
             is_endless: false,
@@ -123,14 +133,13 @@ impl<'s> Transfer<'s> {
         }
     }
 
-    /// Returns the request timeout.
+    /// Returns the limit of the time to the response head, if there is one besides the timeouts of endpoints.
     #[inline]
-    pub(in crate::exchange) fn timeout(&self) -> Option<Duration> {
-        let limit = self.gateway.context.settings.request_timeout;
+    pub(in crate::exchange) fn timeout(&self) -> Option<TimeLimit> {
         self.route
             .backend
             .timeout
-            .map_or(limit, |own| own.limit(limit))
+            .limit(self.gateway.context.settings.request_timeout)
     }
 
     /// Returns the size of the largest body that is kept in memory.
@@ -191,13 +200,17 @@ impl<'s> Transfer<'s> {
         };
     }
 
-    /// Makes the request repeatable: buffers its body, or records a stream as it passes.
+    /// Makes the request repeatable: buffers a short body, and records any other as it passes. One that does not fit is sent once.
     pub(in crate::exchange) async fn keep_request(&mut self, exchange: &mut Exchange) -> Read {
-        if exchange.request.is_stream() {
-            self.record_request(exchange, self.bytes_max());
-            return Ok(());
+        if self.recorded.is_none()
+            && !self.request_body.is_long_stream()
+            && !exchange.request.is_stream()
+        {
+            return self.read_request(exchange).await;
         }
-        self.read_request(exchange).await
+        let fits = self.request_body.size_hint().lower() <= self.bytes_max();
+        self.record_request(exchange, if fits { self.bytes_max() } else { 0 });
+        Ok(())
     }
 
     /// Follows a request body that is still arriving, and keeps it while it is within `bytes_max`.
@@ -275,7 +288,14 @@ impl<'s> Transfer<'s> {
         {
             return Ok(());
         }
-        let body = std::mem::take(&mut self.response_body);
+        let mut body = std::mem::take(&mut self.response_body);
+        if body.size_hint().exact().is_none() && self.timeout().is_none() {
+            let time = self.route.backend.read_timeout.max(WHOLE_RESPONSE_TIME_MIN);
+            body = body.within(
+                time,
+                TimeLimit::new("the time for a response that a step reads whole", time),
+            );
+        }
         let read = body.collect_with_trailers(bytes_max, Some(&self.services.shares));
         let (content, trailers) = read.await.map_err(response_failure)?;
         exchange.response.content.set(content);

@@ -29,7 +29,7 @@ use crate::{
         call::Transfer,
         failures::{failure, request_timeout},
         json_response::{is_event_stream, media_type, message_of, set_json, untemplated_failure},
-        timeout::{Elapsed, with_timeout},
+        timeout::with_timeout,
     },
 };
 
@@ -216,7 +216,7 @@ pub(super) async fn whole_response(
 ) -> Result<(Bytes, CostEstimate), Box<Failure>> {
     let (limit, bytes_max) = (transfer.timeout(), transfer.bytes_max());
     let read = with_timeout(limit, pin!(transfer.buffer_response(exchange, bytes_max))).await;
-    read.map_err(|Elapsed| request_timeout())??;
+    read.map_err(request_timeout)??;
     let body = exchange
         .response
         .content

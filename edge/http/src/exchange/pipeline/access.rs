@@ -5,9 +5,9 @@ use std::time::Duration;
 use super::state::RequestPipeline;
 use crate::exchange::open_streams::Access;
 
-/// A call that must end within this time is not cancelled by a withdrawal, which would cost every request a registration. Its
+/// A call whose endpoint must respond within this time is not cancelled by a withdrawal, which would cost every request a registration. Its
 /// response is withheld instead.
-const SHORT_CALL_MAX: Duration = Duration::from_secs(30);
+const SHORT_CALL_MAX: Duration = Duration::from_secs(60);
 
 impl RequestPipeline<'_> {
     /// Returns what has admitted the request; `None` without a plan, or if the protocol ends its streams itself.
@@ -20,11 +20,9 @@ impl RequestPipeline<'_> {
     /// Returns its access, if the request may wait long for its endpoint.
     #[inline]
     pub(super) fn access_of_long_call(&self) -> Option<Access> {
-        let is_long = self
-            .transfer
-            .timeout()
-            .is_none_or(|limit| limit > SHORT_CALL_MAX);
-        is_long.then(|| self.access())?
+        let limit = self.transfer.timeout();
+        let longest = limit.map_or(self.transfer.route.backend.read_timeout, |limit| limit.time);
+        (longest > SHORT_CALL_MAX).then(|| self.access())?
     }
 
     /// Returns at least the time that the request has waited for its endpoint.

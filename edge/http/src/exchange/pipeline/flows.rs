@@ -3,7 +3,7 @@
 use tidegate_edge_core::flow::{FlowMode, Flows, Selection};
 use tidegate_policy::{Exchange, Failure, Outcome, Phase};
 
-use super::state::RequestPipeline;
+use super::{state::RequestPipeline, streams::is_long};
 use crate::exchange::failures::{Interruption, ambiguous_content};
 
 impl RequestPipeline<'_> {
@@ -99,7 +99,9 @@ impl RequestPipeline<'_> {
         position: usize,
     ) -> Result<(), Interruption> {
         if flows.needs(position).request_content {
-            if self.exchange.request.is_stream() && self.exchange.request.content.bytes().is_none()
+            let request = &self.exchange.request;
+            if request.content.bytes().is_none()
+                && (request.is_stream() || is_long(&self.transfer.request_body, &request.headers))
             {
                 return Box::pin(self.run_on_stream(flows, position, Phase::Request)).await;
             }
@@ -120,7 +122,9 @@ impl RequestPipeline<'_> {
                 self.transfer.set_endpoint_attribute(&mut self.exchange);
             }
             if flows.needs(position).response_content {
-                if self.exchange.response.is_stream() {
+                let response = &self.exchange.response;
+                if response.is_stream() || is_long(&self.transfer.response_body, &response.headers)
+                {
                     Box::pin(self.run_on_stream(flows, position, Phase::Response)).await?;
                     continue;
                 }

@@ -11,7 +11,7 @@ use tidegate_policy::{
 
 use super::state::RequestPipeline;
 use crate::exchange::{
-    call::{Transfer, attempt, failover},
+    call::{Transfer, attempt_reachable, failover},
     protocol::AnyProtocol,
 };
 
@@ -25,11 +25,15 @@ impl RequestPipeline<'_> {
             respond(exchange, transfer, protocol).await?;
         } else {
             let around = std::mem::take(&mut exchange.interceptors);
+            transfer.steps_read_response |= around.iter().any(|one| one.reads_response());
             // Outside all interceptors, so that none takes the time of an upload for the endpoint's.
             if around.iter().any(|one| one.repeats_request()) {
-                match exchange.request.is_stream() {
-                    true => transfer.record_request(exchange, transfer.bytes_max()),
-                    false => transfer.buffer_request(exchange).await?,
+                // A cache takes the model from the body.
+                let is_long = transfer.request_body.is_long_stream() && exchange.llm().is_none();
+                if is_long || exchange.request.is_stream() {
+                    transfer.keep_request(exchange).await?;
+                } else {
+                    transfer.buffer_request(exchange).await?;
                 }
             } else if around.iter().any(|one| one.times_endpoint()) {
                 match transfer.route.backend.failover {
@@ -165,7 +169,7 @@ async fn respond<'s>(
                 // Boxed to keep every exchange's future small.
                 return Box::pin(failover::forward(exchange, transfer)).await;
             }
-            let attempted = attempt(exchange, transfer, |_, _| ()).await;
+            let attempted = attempt_reachable(None, exchange, transfer).await;
             attempted.map_err(|error| error.into_failure(exchange))?;
         }
     }

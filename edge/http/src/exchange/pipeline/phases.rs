@@ -18,7 +18,7 @@ use crate::{
     exchange::{
         failures::{Interruption, ambiguous_content, request_timeout},
         protocol::{Admitted, EnteredFlows},
-        timeout::{Elapsed, with_timeout},
+        timeout::with_timeout,
     },
 };
 
@@ -45,9 +45,9 @@ impl<'s> RequestPipeline<'s> {
                 self.set_response(response.status, response.headers, Body::full(response.body));
             }
             Ok(Err(Interruption::Failed(failure))) => Box::pin(self.fail(failure)).await,
-            Err(Elapsed) => {
+            Err(limit) => {
                 self.transfer.time_out_call();
-                Box::pin(self.fail(request_timeout())).await;
+                Box::pin(self.fail(request_timeout(limit))).await;
             }
         }
         if !self.platform.is_empty() {
@@ -118,6 +118,7 @@ impl<'s> RequestPipeline<'s> {
             preparing.await?;
         }
         entered.require_match()?;
+        self.transfer.steps_read_response = entered.reads_response();
 
         if !is_preflight {
             match self.access_of_long_call() {

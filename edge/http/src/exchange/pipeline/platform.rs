@@ -8,10 +8,7 @@ use tidegate_edge_transport::body::Body;
 use tidegate_policy::Failure;
 
 use super::state::RequestPipeline;
-use crate::exchange::{
-    failures::Interruption,
-    timeout::{Elapsed, with_timeout},
-};
+use crate::exchange::{failures::Interruption, timeout::with_timeout};
 
 impl RequestPipeline<'_> {
     /// Runs the request steps of the organisation's flows. All are selected first: they run on
@@ -46,8 +43,8 @@ impl RequestPipeline<'_> {
                 self.fail(failure).await;
             }
             Ok(Err(Interruption::Failed(failure))) => self.set_bare_error(failure),
-            Err(Elapsed) => {
-                let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT);
+            Err(limit) => {
+                let failure = Failure::new(StatusCode::GATEWAY_TIMEOUT).with_cause(limit);
                 self.set_bare_error(Box::new(failure.with_key(error_keys::REQUEST_TIMEOUT)));
             }
         }

@@ -9,7 +9,11 @@ use crate::{
     compression::{compress, repeat_held_tag},
     cors::CorsRequest,
     error_response,
-    exchange::{client::CLIENT_IDENTIFIER, transaction_ids::TransactionIds},
+    exchange::{
+        client::CLIENT_IDENTIFIER,
+        location::{ClientUrl, map_location},
+        transaction_ids::TransactionIds,
+    },
 };
 
 impl RequestPipeline<'_> {
@@ -136,9 +140,30 @@ impl RequestPipeline<'_> {
         }
     }
 
+    /// Runs after all steps, so that one which rewrites URLs itself finds the endpoint's. The rule of a route passes responses
+    /// unchanged, and a path that a step has chosen cannot be mapped back.
+    fn map_location(&mut self) {
+        let (request, route) = (&self.exchange.request, self.transfer.route);
+        if let Some(called) = &self.transfer.called
+            && called.destination.path.is_none()
+            && self.protocol.rule().is_none()
+        {
+            let client = ClientUrl::of(request);
+            map_location(
+                &mut self.exchange.response.headers,
+                route,
+                &called.destination.endpoint,
+                &client,
+            );
+        }
+    }
+
     /// Builds the final response.
     pub(super) fn finish(&mut self) -> Reply {
         self.add_common_headers();
+        if self.exchange.response.status != StatusCode::OK {
+            self.map_location();
+        }
         let info = &mut self.exchange.response;
         let mut headers = std::mem::take(&mut info.headers);
         // Last, so that errors have them too, and no cache stores them for the clients of another plan.

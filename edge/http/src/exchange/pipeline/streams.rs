@@ -1,12 +1,19 @@
-//! Runs a flow that reads bodies on a stream, which is buffered only when such a step applies to it.
+//! Runs a flow that reads bodies on a stream or a long body, which is buffered only when a step can use it.
 
 use std::slice;
 
 use tidegate_edge_core::flow::Flows;
-use tidegate_policy::{Chain, Exchange, Outcome, Phase};
+use tidegate_edge_transport::body::Body;
+use tidegate_policy::{Chain, Exchange, Headers, Outcome, Phase};
 
 use super::state::RequestPipeline;
-use crate::exchange::failures::Interruption;
+use crate::{coding::is_encoded, exchange::failures::Interruption};
+
+/// Whether a body is worth passing unread. An encoded one is decoded before any step, which could remove its `Content-Encoding`.
+#[inline]
+pub(super) fn is_long(body: &Body, headers: &Headers) -> bool {
+    body.is_long_stream() && !is_encoded(headers)
+}
 
 impl RequestPipeline<'_> {
     pub(super) async fn run_on_stream(
@@ -44,7 +51,9 @@ impl RequestPipeline<'_> {
                 if step.ignores(exchange) {
                     continue;
                 }
-                buffer(exchange).await?;
+                if !step.ignores_body(phase, exchange) {
+                    buffer(exchange).await?;
+                }
             }
             match Chain::run_steps(slice::from_ref(step), phase, exchange, services).await {
                 Outcome::Continue => {}

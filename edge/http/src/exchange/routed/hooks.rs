@@ -51,7 +51,7 @@ impl<'s> Routed<'s> {
                 .backend()
                 .response_limits
                 .request()
-                .map(|limit| Instant::now() + limit),
+                .map(|limit| Instant::now() + limit.time),
         }
     }
 
@@ -161,15 +161,12 @@ impl<'s> Protocol<'s> for Routed<'s> {
 
 /// Gives the backend's body the time that the rule's timeouts have left. A tunnel is no body, and so stays open.
 fn limit_response(deadline: Option<Instant>, transfer: &mut Transfer<'_>) {
-    let of_request = deadline.map(|it| it.saturating_duration_since(Instant::now()));
-    let call = transfer
-        .route
-        .backend
-        .response_limits
-        .attempt()
-        .zip(transfer.called.as_ref());
-    let of_call = call.map(|(limit, called)| limit.saturating_sub(called.duration));
-    if let Some(left) = of_request.into_iter().chain(of_call).min() {
-        transfer.response_body = std::mem::take(&mut transfer.response_body).within(left);
+    let limits = transfer.route.backend.response_limits;
+    let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+    let call = limits.attempt().zip(transfer.called.as_ref());
+    let of_call = call.map(|(limit, called)| (limit.time.saturating_sub(called.duration), limit));
+    let both = left.zip(limits.request()).into_iter().chain(of_call);
+    if let Some((left, limit)) = both.min_by_key(|(left, _)| *left) {
+        transfer.response_body = std::mem::take(&mut transfer.response_body).within(left, limit);
     }
 }

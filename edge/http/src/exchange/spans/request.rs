@@ -50,7 +50,7 @@ impl RequestSpans {
             None => tracer.start(name, SpanKind::Server),
             Some(caller) => {
                 let settings = &context.settings;
-                // Without trusted proxies, any client can name its own address.
+                // Without trusted proxies, any client in a private network can name its own address.
                 let client = match settings.forwarding.trusted {
                     Some(_) => request.remote_address,
                     None => connection.remote.ip(),

@@ -67,8 +67,15 @@ pub(super) async fn admit(
     };
     let pipeline = Box::new(begin(gateway, &route, channel));
     let entering = pin!(pipeline.enter_push(plan, subscribe, message_flows));
-    let entered = with_timeout(gateway.context.settings.request_timeout, entering).await;
-    let entered = entered.unwrap_or_else(|_elapsed| Err(request_timeout().into()));
+    let entered = with_timeout(
+        route
+            .backend
+            .timeout
+            .limit(gateway.context.settings.request_timeout),
+        entering,
+    )
+    .await;
+    let entered = entered.unwrap_or_else(|limit| Err(request_timeout(limit).into()));
     let (mut exchange, flows) =
         entered.map_err(|interruption| failure_of(interruption, &route.served.info))?;
     let (api, services) = (&route.served.api, route.services(&gateway.services));

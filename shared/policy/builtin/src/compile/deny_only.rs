@@ -62,6 +62,10 @@ impl DenyOnly {
 }
 
 impl AsyncPolicy for DenyOnly {
+    fn ignores_body(&self, phase: Phase, exchange: &Exchange) -> bool {
+        self.policy.ignores_body(phase, exchange)
+    }
+
     fn ignores(&self, exchange: &Exchange) -> bool {
         self.policy.ignores(exchange)
     }

@@ -129,6 +129,11 @@ impl MessageSide {
 
 /// A policy that does the same to requests and to responses, and may wait.
 pub(crate) trait EitherHalf: Send + Sync {
+    /// See [`AsyncPolicy::ignores_body`].
+    fn ignores_body(&self, _half: MessageSide, _exchange: &Exchange) -> bool {
+        false
+    }
+
     /// Runs in the phase of `half`.
     fn run<'a>(
         &'a self,
@@ -146,6 +151,15 @@ pub(crate) fn on_either_half(policy: impl EitherHalf + 'static, needs: Requireme
 struct OnEitherHalf<P>(P);
 
 impl<P: EitherHalf> AsyncPolicy for OnEitherHalf<P> {
+    fn ignores_body(&self, phase: Phase, exchange: &Exchange) -> bool {
+        let half = if phase == Phase::Request {
+            MessageSide::Request
+        } else {
+            MessageSide::Response
+        };
+        self.0.ignores_body(half, exchange)
+    }
+
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,

@@ -151,6 +151,22 @@ impl CompiledStep {
             || (is_decidable && matches!(self.applies(exchange), Ok(false)))
     }
 
+    /// Returns whether the step can run without the body of `phase`.
+    #[must_use]
+    pub fn ignores_body(&self, phase: Phase, exchange: &Exchange) -> bool {
+        let needs = self
+            .condition
+            .as_ref()
+            .map_or(Requirements::NONE, Condition::needs);
+        !needs.request_content
+            && !needs.response_content
+            && match &self.policy {
+                CompiledPolicy::Inline(policy) => policy.ignores_body(phase, exchange),
+                CompiledPolicy::Async(policy) => policy.ignores_body(phase, exchange),
+                CompiledPolicy::Kafka(_) => false,
+            }
+    }
+
     /// Whether the condition holds; a step without one always runs.
     fn applies(&self, exchange: &Exchange) -> Result<bool, Box<Failure>> {
         let condition = self.condition.as_ref();

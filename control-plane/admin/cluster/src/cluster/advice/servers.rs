@@ -65,8 +65,12 @@ pub(super) fn of_edge(edge: &PeerEdge) -> Vec<FindingCode> {
     let found = [
         lacks_https.then_some(FindingCode::HttpsMissing),
         is_exposed.then_some(FindingCode::TechnicalPortExposed),
-        edge.trusts_all_clients
-            .then_some(FindingCode::ProxiesUnrestricted),
+        // Edges of 0.3.0 without a list of proxies report only this.
+        (edge.trusts_all_clients
+            && !edge
+                .unsafe_settings()
+                .any(|setting| setting == UnsafeSetting::AnyProxy))
+        .then_some(FindingCode::ProxiesUnrestricted),
     ];
     edge.unsafe_settings()
         .map(code)

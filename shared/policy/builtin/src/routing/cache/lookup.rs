@@ -45,6 +45,10 @@ pub(super) struct Lookup {
 }
 
 impl Interceptor for Lookup {
+    fn reads_response(&self) -> bool {
+        true
+    }
+
     // This makes the edge buffer the body, which names the model, even if `key` does not read it.
     fn repeats_request(&self) -> bool {
         self.is_model_call

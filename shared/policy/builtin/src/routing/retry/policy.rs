@@ -106,6 +106,10 @@ enum Attempt {
 }
 
 impl Interceptor for RetryInterceptor {
+    fn reads_response(&self) -> bool {
+        self.condition.needs().response_content
+    }
+
     fn repeats_request(&self) -> bool {
         true
     }
@@ -170,9 +174,11 @@ impl RetryInterceptor {
         });
         let result: Result<bool, Box<Failure>> = match select(call, timer).await {
             Either::Left((result, _)) => result,
-            Either::Right(((), _)) => Err(Box::new(
-                Failure::new(StatusCode::BAD_GATEWAY).with_cause("no response in time"),
-            )),
+            Either::Right(((), _)) => {
+                Err(Box::new(Failure::new(StatusCode::BAD_GATEWAY).with_cause(
+                    format!("the retry step's timeout of {:?} has expired", self.timeout),
+                )))
+            }
         };
         match result {
             Err(failure) => Attempt::Failed(failure),
@@ -193,7 +199,7 @@ impl RetryInterceptor {
             Attempt::Retryable => None,
             // The body of a streaming request has failed, which is no fault of the endpoint.
             Attempt::Failed(failure)
-                if failure.status.is_client_error() && exchange.request.is_stream() =>
+                if failure.status.is_client_error() && inner.request_stream().is_some() =>
             {
                 return Err(failure);
             }

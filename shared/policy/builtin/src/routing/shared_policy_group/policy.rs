@@ -139,6 +139,14 @@ impl AsyncPolicy for Group {
         self.chain.steps().iter().any(|step| step.is_encryption())
     }
 
+    /// An earlier step could change the heads, so all steps must agree.
+    fn ignores_body(&self, phase: Phase, exchange: &Exchange) -> bool {
+        self.chain
+            .steps()
+            .iter()
+            .all(|step| step.ignores_body(phase, exchange))
+    }
+
     fn ignores(&self, exchange: &Exchange) -> bool {
         self.chain.steps().iter().all(|step| step.ignores(exchange))
     }

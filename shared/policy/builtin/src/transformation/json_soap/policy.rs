@@ -202,6 +202,10 @@ impl Call {
 }
 
 impl Interceptor for Call {
+    fn reads_response(&self) -> bool {
+        true
+    }
+
     fn around<'a>(
         &'a self,
         exchange: &'a mut Exchange,

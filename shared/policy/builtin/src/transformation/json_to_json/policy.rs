@@ -86,20 +86,26 @@ enum Specification {
     Computed(Template),
 }
 
+/// Most messages have no media type.
+fn is_json(half: MessageSide, exchange: &Exchange) -> bool {
+    half.content_type(exchange)
+        .map_or(exchange.message.is_some(), |content_type| {
+            content_type.to_ascii_lowercase().contains("json")
+        })
+}
+
 impl EitherHalf for JsonToJsonStep {
+    fn ignores_body(&self, half: MessageSide, exchange: &Exchange) -> bool {
+        !is_json(half, exchange)
+    }
+
     fn run<'a>(
         &'a self,
         half: MessageSide,
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        // Most messages have no media type.
-        let is_json = half
-            .content_type(exchange)
-            .map_or(exchange.message.is_some(), |content_type| {
-                content_type.to_ascii_lowercase().contains("json")
-            });
-        let Some(body) = half.json_body(exchange).filter(|_| is_json) else {
+        let Some(body) = half.json_body(exchange).filter(|_| is_json(half, exchange)) else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {

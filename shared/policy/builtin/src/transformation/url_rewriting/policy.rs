@@ -15,9 +15,26 @@ use super::config::UrlRewritingConfig;
 use crate::support::failures::internal_error;
 use crate::support::half::MessageSide;
 use crate::support::pattern::{Groups, compile};
+use crate::validation::threat::media_type;
 
 /// Maximum number of replacements in one text: each one evaluates a template.
 const REPLACEMENTS_MAX: usize = 50_000;
+
+/// The starts of media types that are not text.
+const BINARY_TYPES: [&str; 9] = [
+    "image/",
+    "audio/",
+    "video/",
+    "font/",
+    "application/zip",
+    "application/gzip",
+    "application/x-tar",
+    "application/pdf",
+    "application/grpc",
+];
+
+/// The largest body without a useful type that is searched for text.
+const UNTYPED_BYTES_MAX: usize = 10 * 1024 * 1024;
 
 /// The `url-rewriting` policy.
 #[derive(Debug)]
@@ -63,6 +80,28 @@ struct Rewriting {
 }
 
 impl InlinePolicy for Rewriting {
+    fn ignores_body(&self, _: Phase, exchange: &Exchange) -> bool {
+        let content_type = MessageSide::Response
+            .content_type(exchange)
+            .unwrap_or_default()
+            .to_ascii_lowercase();
+        let length = exchange
+            .response
+            .headers
+            .find_text(&CONTENT_LENGTH)
+            .and_then(|length| length.parse().ok());
+        let is_binary = match media_type(&content_type) {
+            // Servers give this type to any file that they do not know, also to text.
+            "application/octet-stream" => {
+                length.is_some_and(|length: usize| length > UNTYPED_BYTES_MAX)
+            }
+            // SVG and playlists have URLs.
+            essence if essence.ends_with("xml") || essence.ends_with("mpegurl") => false,
+            essence => BINARY_TYPES.iter().any(|start| essence.starts_with(start)),
+        };
+        is_binary && !self.to.needs().response_content
+    }
+
     fn on_response(&self, exchange: &mut Exchange) -> Outcome {
         match self.rewrite_response(exchange) {
             Ok(()) => Outcome::Continue,

@@ -1,8 +1,8 @@
 //! Checks a request or response against its operation and lists the mismatches. Checks that need
 //! the exchange run first; schema validation, which may be slow, is deferred.
 
-use http::HeaderMap;
-use http::header::COOKIE;
+use http::header::{CONTENT_TYPE, COOKIE};
+use http::{HeaderMap, Method};
 use percent_encoding::percent_decode_str;
 use serde_json::{Number, Value};
 use tidegate_json::LazyDocument;
@@ -161,7 +161,11 @@ pub(super) fn response(
         return checks;
     };
     let body = MessageSide::Response.json_body(exchange);
-    if body.is_some() && !described.is_empty() {
+    let is_streaming = options.validate_response_body
+        && exchange.response.content.bytes().is_none()
+        && exchange.request.method != Method::HEAD
+        && exchange.response.headers.find(&CONTENT_TYPE).is_some();
+    if (body.is_some() || is_streaming) && !described.is_empty() {
         check_body(
             described,
             &exchange.response.headers,
@@ -343,14 +347,18 @@ fn check_body(
         }
         return;
     };
-    let is_json = essence == "application/json" || essence.ends_with("+json");
-    if let (Some(schema), Some(body), true) = (media.schema, body, is_json) {
+    if let (Some(schema), Some(body), true) = (media.schema, body, is_json(&essence)) {
         checks.pending.push(PendingValue {
             label: "body".to_owned(),
             schema,
             input: body,
         });
     }
+}
+
+/// Whether a body of this type is checked against its schema. Of others, only the type is checked.
+pub(super) fn is_json(essence: &str) -> bool {
+    essence == "application/json" || essence.ends_with("+json")
 }
 
 impl Media {

@@ -22,6 +22,7 @@ use crate::support::{
     failures::{continue_with_error, offload_failure},
     half::{EitherHalf, MessageSide, on_either_half},
 };
+use crate::validation::threat::media_types;
 
 /// Error key for a request or response that does not match the description.
 pub const INVALID: &str = "OAS_VALIDATION_ERROR";
@@ -115,6 +116,10 @@ struct Validation {
 }
 
 impl EitherHalf for Validation {
+    fn ignores_body(&self, half: MessageSide, exchange: &Exchange) -> bool {
+        !media_types(half.headers(exchange)).any(|essence| check::is_json(&essence))
+    }
+
     fn run<'a>(
         &'a self,
         half: MessageSide,

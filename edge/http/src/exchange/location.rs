@@ -1,0 +1,297 @@
+//! Maps URLs in headers between the API and its endpoint: `Location`, so that clients do not leave the gateway, and the
+//! `Destination` of WebDAV.
+
+use http::{
+    HeaderName, HeaderValue, Method,
+    header::{HOST, LOCATION},
+    uri::Authority,
+};
+use tidegate_policy::{ExchangeRequest, Headers};
+
+use super::worker_snapshot::Route;
+use crate::{endpoint::CompiledEndpoint, forwarded_headers::ForwardedField};
+
+static DESTINATION: HeaderName = HeaderName::from_static("destination");
+
+/// The request as its client has sent it.
+pub(super) struct ClientUrl<'a> {
+    /// That of the connection.
+    pub(super) scheme: &'static str,
+    pub(super) headers: &'a Headers,
+    pub(super) host: &'a str,
+    /// The path after the API's.
+    pub(super) path_info: &'a str,
+}
+
+impl<'a> ClientUrl<'a> {
+    pub(super) fn of(request: &'a ExchangeRequest) -> Self {
+        Self {
+            scheme: request.scheme,
+            headers: &request.headers,
+            host: request.authority.as_ref().map_or("", Authority::as_str),
+            path_info: request.path.info(),
+        }
+    }
+}
+
+/// Changes the `Location` of a response from `endpoint`, if it has one that clients could not use.
+pub(super) fn map_location(
+    response: &mut Headers,
+    route: &Route<'_>,
+    endpoint: &CompiledEndpoint,
+    client: &ClientUrl<'_>,
+) {
+    let Some(location) = response.find_text(&LOCATION) else {
+        return;
+    };
+    let mapping = Mapping::of(route, endpoint, client);
+    let router = route.snapshot.routers().for_server(client.scheme);
+    let is_other_api = |path: &str| {
+        let found = router.find(Some(client.host), path);
+        found.is_some_and(|found| found.context_path != route.context_path)
+    };
+    if let Some(Ok(mapped)) = mapping
+        .apply(location, is_other_api)
+        .map(HeaderValue::try_from)
+    {
+        response.set(LOCATION, mapped);
+    }
+}
+
+/// Whether a request names a second URL in `Destination` (RFC 4918 §10.3).
+#[inline]
+pub(super) fn has_destination(method: &Method) -> bool {
+    matches!(method.as_str(), "COPY" | "MOVE")
+}
+
+/// Changes a `Destination` below the API in a `call` of `endpoint`, which would take it for another server's.
+pub(super) fn map_destination(
+    call: &mut Headers,
+    route: &Route<'_>,
+    endpoint: &CompiledEndpoint,
+    client: &ClientUrl<'_>,
+) {
+    let mapping = Mapping::of(route, endpoint, client);
+    let sent_host = call.find_text(&HOST).unwrap_or(mapping.target_host);
+    let mapped = call
+        .find_text(&DESTINATION)
+        .and_then(|url| mapping.reverse(url, sent_host));
+    if let Some(Ok(mapped)) = mapped.map(HeaderValue::try_from) {
+        call.set(DESTINATION.clone(), mapped);
+    }
+}
+
+/// Both sides of one call. The paths of the target and the API have no last slash.
+struct Mapping<'a> {
+    target_has_tls: bool,
+    target_host: &'a str,
+    target_path: &'a str,
+    scheme: &'a str,
+    host: &'a str,
+    api_path: &'a str,
+    path_info: &'a str,
+}
+
+impl<'a> Mapping<'a> {
+    fn of(route: &'a Route<'_>, endpoint: &'a CompiledEndpoint, client: &ClientUrl<'a>) -> Self {
+        let own_host = endpoint.headers.iter().find(|(name, _)| name == HOST);
+        let target_host = own_host.map_or(endpoint.target.authority(), |(_, host)| host);
+        // The edge has removed this header unless its peer may set it.
+        let forwarded = client.headers.find_text(&ForwardedField::Proto.name());
+        let is_https = forwarded.is_some_and(|schemes| schemes.starts_with("https"));
+        Self {
+            target_has_tls: endpoint.target.options().tls.is_some(),
+            target_host: target_host.to_str().unwrap_or_default(),
+            target_path: endpoint.path.base(),
+            scheme: if is_https { "https" } else { client.scheme },
+            host: client.host,
+            api_path: route.context_path.trim_end_matches('/'),
+            path_info: client.path_info,
+        }
+    }
+
+    /// Returns the endpoint's spelling of a URL below the API.
+    fn reverse(&self, text: &str, sent_host: &str) -> Option<String> {
+        let url = Url::parse(text)
+            .filter(|url| url.host.is_none_or(|host| is_same_host(host, self.host)))?;
+        let scheme = if self.target_has_tls { "https" } else { "http" };
+        let origin = url
+            .host
+            .map(|_| format!("{scheme}://{sent_host}"))
+            .unwrap_or_default();
+        Some(
+            [
+                &origin,
+                self.target_path,
+                below(url.path, self.api_path)?,
+                url.rest,
+            ]
+            .concat(),
+        )
+    }
+
+    /// Returns `None` if `location` stays as it is.
+    fn apply(&self, location: &str, is_other_api: impl Fn(&str) -> bool) -> Option<String> {
+        let url = Url::parse(location)?;
+        let called = format!("{}{}", self.target_path, self.path_info);
+        // A backend that was told its prefix writes it itself.
+        let has_prefix =
+            below(url.path, self.api_path).is_some() && below(&called, self.api_path).is_none();
+        let path = if has_prefix {
+            Some(url.path.to_owned())
+        } else {
+            below(url.path, self.target_path).map(|rest| format!("{}{rest}", self.api_path))
+        };
+        let path = path
+            .as_deref()
+            .map(|path| if path.is_empty() { "/" } else { path });
+        if url.host.is_none_or(|host| is_same_host(host, self.host)) {
+            // Without an origin, two slashes would begin a host.
+            let path = path.filter(|path| !is_other_api(url.path) && !path.starts_with("//"));
+            // A backend that ignores `X-Forwarded-Proto` writes the scheme of its own connection.
+            let is_downgrade = url.host.is_some() && !url.is_https && self.scheme == "https";
+            let origin = if is_downgrade {
+                &format!("https://{}", self.host)
+            } else {
+                url.origin
+            };
+            let mapped = [origin, path.unwrap_or(url.path), url.rest].concat();
+            return (mapped != location).then_some(mapped);
+        }
+        let path = path?;
+        let host = url
+            .host
+            .filter(|host| is_same_host(host, self.target_host) && !self.host.is_empty())?;
+        // The edge would call such a target without TLS again, and get the same redirect.
+        let asks_for_tls = url.is_https
+            && !self.target_has_tls
+            && !host.contains(':')
+            && url.path.trim_end_matches('/') == called.trim_end_matches('/')
+            && url.path.len() <= called.len().max(1);
+        (!asks_for_tls).then(|| format!("{}://{}{path}{}", self.scheme, self.host, url.rest))
+    }
+}
+
+/// An HTTP URL or an absolute path, in pieces that keep their spelling.
+struct Url<'a> {
+    /// The scheme and the host; empty for a path.
+    origin: &'a str,
+    is_https: bool,
+    host: Option<&'a str>,
+    path: &'a str,
+    /// The query and the fragment.
+    rest: &'a str,
+}
+
+impl<'a> Url<'a> {
+    fn parse(text: &'a str) -> Option<Self> {
+        let (text, rest) = text.split_at(text.find(['?', '#']).unwrap_or(text.len()));
+        let (scheme, host) = if text.starts_with('/') && !text.starts_with("//") {
+            ("", None)
+        } else {
+            let (scheme, after) = text.split_once("//")?;
+            (scheme, after.split('/').next())
+        };
+        let is_https = scheme.eq_ignore_ascii_case("https:");
+        let (origin, path) =
+            text.split_at(host.map_or(0, |host| scheme.len() + "//".len() + host.len()));
+        (is_https || scheme.is_empty() || scheme.eq_ignore_ascii_case("http:")).then_some(Self {
+            origin,
+            is_https,
+            host,
+            path,
+            rest,
+        })
+    }
+}
+
+/// Returns what follows `base` in `path`, if that ends at a segment.
+fn below<'a>(path: &'a str, base: &str) -> Option<&'a str> {
+    path.strip_prefix(base)
+        .filter(|rest| rest.is_empty() || rest.starts_with('/'))
+}
+
+fn is_same_host(first: &str, second: &str) -> bool {
+    let [first, second] = [first, second].map(|host| {
+        host.strip_suffix(":80")
+            .or(host.strip_suffix(":443"))
+            .unwrap_or(host)
+    });
+    first.eq_ignore_ascii_case(second)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each line has the API's path, the target, the request's path below the API, the backend's `Location` and the client's.
+    const CASES: &str = "
+        /     b:8000      /items  http://b:8000/items/?a=/b#c  https://gw/items/?a=/b#c
+        /app  b:8000      /items  http://B:8000/items/         https://gw/app/items/
+        /app  b:8000      /items  https://b:8000/items/        https://gw/app/items/
+        /app  b:8000      /x      //b:8000/y                   https://gw/app/y
+        /app  b           /x      http://b:80                  https://gw/app
+        /     b           /x      http://b                     https://gw/
+        /app  b/v1        /x      http://b/v1/y                https://gw/app/y
+        /app  b/v1        /x      http://b/v10/y               same
+        /app  b:8000      /x      http://b:9000/y              same
+        /app  b:8000      /x      http://b:8000.evil.test/y    same
+        /app  b:8000      /x      http://b:8000@evil.test/y    same
+        /app  b           /x      https://id.test/?r=http://b/ same
+        /app  b           /x      myapp://b/y                  same
+        /app  b           /x      y/z                          same
+        /app  b           /x      /login?next=http://b/        /app/login?next=http://b/
+        /app  b           /x      https://gw/login             https://gw/app/login
+        /     b           /x      http://gw/x/                 https://gw/x/
+        /     b/v1        /x      /v1/y                        /y
+        /     b/v1        /x      /v1//evil.test               same
+        /app  b           /x      /other/login                 same
+        /app  b           /x      /app/login                   same
+        /app  b           /x      http://b/app/login           https://gw/app/login
+        /app  b           /app    http://b/app/                https://gw/app/app/
+        /app  b/app       /x      http://b/app/y               https://gw/app/y
+        /app  b           /x      https://b/x                  same
+        /app  b           /x      https://b/x/                 https://gw/app/x/
+    ";
+
+    #[test]
+    fn only_a_destination_below_the_api_is_mapped() {
+        let mapping = Mapping {
+            target_has_tls: false,
+            target_host: "b",
+            target_path: "/dav",
+            scheme: "https",
+            host: "gw",
+            api_path: "/files",
+            path_info: "/a",
+        };
+        for (destination, expected) in [
+            ("https://gw/files/b%20c", Some("http://sent/dav/b%20c")),
+            ("/files/b", Some("/dav/b")),
+            ("https://gw/files2/b", None),
+            ("https://other/files/b", None),
+        ] {
+            assert_eq!(mapping.reverse(destination, "sent").as_deref(), expected);
+        }
+    }
+
+    #[test]
+    fn only_a_location_below_the_target_is_mapped() {
+        for case in CASES.trim().lines() {
+            let words = Vec::from_iter(case.split_whitespace());
+            let (target_host, target_path) =
+                words[1].split_at(words[1].find('/').unwrap_or(words[1].len()));
+            let mapping = Mapping {
+                target_has_tls: false,
+                target_host,
+                target_path,
+                scheme: "https",
+                host: "gw",
+                api_path: words[0].trim_end_matches('/'),
+                path_info: words[2],
+            };
+            let mapped = mapping.apply(words[3], |path| path.starts_with("/other/"));
+            assert_eq!(mapped.as_deref().unwrap_or("same"), words[4], "{case}");
+        }
+    }
+}
