@@ -226,10 +226,13 @@ impl Check<'_> {
             };
             let conflict = format!("clients can use {host} for another team's API");
             if self.may_edit(environment, &ApiId::unchecked(&claim.api_id))? {
-                notify(format!(
-                    "clients can also use {host} for the API {:?}",
-                    claim.api_name
-                ));
+                // Every name reaches an API without a host.
+                if claim.host.is_some() || contested.is_some() {
+                    notify(format!(
+                        "clients can also use {host} for the API {:?}",
+                        claim.api_name
+                    ));
+                }
             } else if contested.is_some() {
                 return Err(taken(&conflict));
             } else {

@@ -74,9 +74,11 @@ fn holders<'a>(
         return BTreeSet::new();
     }
     let loses = |claims: &[ListenerClaim]| {
-        claims
-            .iter()
-            .any(|other| claim.takes_requests_from(other) && !claim.conflicts_with(other))
+        claims.iter().any(|other| {
+            claim.takes_requests_from(other)
+                && !claim.conflicts_with(other)
+                && index.may_share_clients(claim, other)
+        })
     };
     let mut found = index.candidates(claim);
     found.retain(|id| {

@@ -117,6 +117,23 @@ impl RouteIndex {
         found
     }
 
+    /// Returns whether any client may be calling `other` by the host of `claim`. An API without a host responds to every name, but
+    /// a name that no further API has is taken to be new.
+    pub fn may_share_clients(&self, claim: &ListenerClaim, other: &ListenerClaim) -> bool {
+        let class = Hosts::of(claim);
+        if other.host.is_some() || class == Hosts::Many {
+            return true;
+        }
+        let paths = self
+            .by_path
+            .by_key()
+            .range((class.clone(), String::new())..);
+        let mut apis = paths
+            .take_while(|((found, _), _)| *found == class)
+            .flat_map(|(_, ids)| ids);
+        apis.any(|api| *api != claim.api_id)
+    }
+
     fn set(&mut self, id: &str, versions: Vec<Deployed>) {
         let claims = versions.iter().flat_map(|(routes, _)| &routes.claims);
         let keys = claims.flat_map(|claim| {

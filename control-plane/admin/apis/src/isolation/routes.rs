@@ -76,7 +76,7 @@ pub(super) fn check(write: Write<'_>, notices: &mut Notices) -> Result<(), Admin
             change
                 .claims
                 .iter()
-                .try_for_each(|own| compare(write, change, own, other, notices))?;
+                .try_for_each(|own| compare(write, &index, change, own, other, notices))?;
         }
     }
     Ok(())
@@ -152,6 +152,7 @@ fn is_within((tags, plan_tags): (&[String], &[TagSet]), live: &LiveRecord) -> bo
 
 fn compare(
     write: Write<'_>,
+    index: &RouteIndex,
     change: &Change<'_>,
     own: &ListenerClaim,
     other: &ListenerClaim,
@@ -203,7 +204,10 @@ fn compare(
             message,
         });
     }
-    if !change.is_draft {
+    if !change.is_draft
+        && index.may_share_clients(own, other)
+        && index.may_share_clients(other, own)
+    {
         notices.add(
             Kind::Api,
             change.api,

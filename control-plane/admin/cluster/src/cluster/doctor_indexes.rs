@@ -18,7 +18,7 @@ use tidegate_state::{
 /// The deployed APIs whose routes may overlap.
 #[derive(Clone, Default)]
 pub(super) struct Overlaps {
-    routes: RouteIndex,
+    pub(super) routes: RouteIndex,
     /// An API stays here until its own next change, also if the other one has moved.
     apis: BTreeSet<String>,
 }

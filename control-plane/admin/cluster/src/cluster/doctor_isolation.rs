@@ -128,11 +128,11 @@ fn overlaps(
         let across = wider.flat_map(|other| claims.iter().map(move |own| (*own, *other)));
         // In this order a path follows its prefix.
         let within = claims.iter().skip(1).copied().zip(claims.iter().copied());
-        pairs.extend(
-            across.chain(within).filter(|(own, other)| {
-                own.api_id != other.api_id && own.takes_requests_from(other)
-            }),
-        );
+        pairs.extend(across.chain(within).filter(|(own, other)| {
+            own.api_id != other.api_id
+                && own.takes_requests_from(other)
+                && index.routes.may_share_clients(own, other)
+        }));
     }
     let describe = |(own, other): (&ListenerClaim, &ListenerClaim)| {
         let targets =

@@ -102,6 +102,27 @@ fn a_breaking_v2_manifest_needs_consent_even_as_a_draft() {
 }
 
 #[test]
+fn a_new_host_breaks_no_api_without_a_host() {
+    let at = |name: &str, path: &str| {
+        let mut document = orders(path, "key-less", "published");
+        document["metadata"] = json!({"name": name});
+        [document]
+    };
+    let mut cluster = Cluster::new();
+    cluster.deploy(ADMIN, &at("open", "/open")).unwrap();
+    for documents in [at("wiki", "wiki.example/"), at("shop", "api.example/shop")] {
+        let results = cluster.deploy(ADMIN, &documents).unwrap();
+        assert_eq!(results[0].notices, []);
+        assert_eq!(breaking(Ok(results)), [""; 0]);
+    }
+    // Clients know this name by now.
+    assert_rejected(
+        cluster.deploy(ADMIN, &at("other", "api.example/open")),
+        FLAG,
+    );
+}
+
+#[test]
 fn a_v1_manifest_only_gets_the_findings() {
     let mut cluster = Cluster::new();
     cluster.deploy("ada", &[api("shop", "/shop")]).unwrap();

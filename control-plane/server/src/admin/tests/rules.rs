@@ -77,7 +77,7 @@ fn an_overlap_that_an_administrator_has_deployed_stays_in_the_hands_of_its_team(
     cluster.draft("bob", std::slice::from_ref(&wide)).unwrap();
     assert_eq!(
         codes(cluster.deploy(ADMIN, std::slice::from_ref(&wide))),
-        ["route-taken"]
+        [""; 0]
     );
     for (field, value) in [
         ("spec.apiVersion", "2"),
@@ -92,7 +92,7 @@ fn an_overlap_that_an_administrator_has_deployed_stays_in_the_hands_of_its_team(
         cluster.deploy("bob", &[with(wide, "spec.tags", json!(["eu"]))]),
         "CLAIM_TAKEN",
     );
-    assert_eq!(findings(&cluster), ["Warning ROUTES_OVERLAP"]);
+    assert_eq!(findings(&cluster), [""; 0]);
 }
 
 #[test]
@@ -100,11 +100,24 @@ fn a_stopped_api_does_not_lie_in_wait() {
     let mut cluster = Cluster::new();
     let wide = |state| with(api("b", "api.example/"), "spec.state", state);
     cluster.deploy("bob", &[wide("stopped")]).unwrap();
+    cluster.deploy("ada", &[api("pay", "/payments")]).unwrap();
+    assert_rejected(cluster.deploy("bob", &[wide("started")]), "CLAIM_TAKEN");
+}
+
+#[test]
+fn a_path_that_a_shared_host_hides_is_reported() {
+    let mut cluster = Cluster::new();
+    cluster
+        .deploy(
+            "bob",
+            &[api("a", "api.example/payments"), api("b", "api.example/b")],
+        )
+        .unwrap();
     assert_eq!(
         codes(cluster.deploy("ada", &[api("pay", "/payments")])),
         ["route-shadowed"]
     );
-    assert_rejected(cluster.deploy("bob", &[wide("started")]), "CLAIM_TAKEN");
+    assert_eq!(findings(&cluster), ["Warning ROUTES_OVERLAP"]);
 }
 
 #[test]
