@@ -17,7 +17,5 @@ control:
 
 edge:
   settings:
-    # Upstreams learn the client's address, and clients cannot forge it.
-    forwarded-headers: [x-forwarded-for, x-forwarded-proto, x-forwarded-host, x-forwarded-port]
     # APIs read key stores and token files only from here. Mount yours with `extraVolumes`.
     store-dirs: [/etc/tidegate-stores]

@@ -197,7 +197,7 @@ pub(super) fn start_control(
     {
         command.arg(format!("--portal-gateways={}", plan.gateways()));
     }
-    allow_loopback_webhooks(&mut command, settings.as_deref());
+    add_default(&mut command, settings.as_deref(), LOOPBACK_WEBHOOKS);
     Process::spawn(layout, &name, command, settings)
 }
 
@@ -240,17 +240,39 @@ pub(super) fn start_edge(
     if !edge.tags.is_empty() {
         command.arg(format!("--tags={}", edge.tags));
     }
-    allow_loopback_webhooks(&mut command, settings.as_deref());
+    add_default(&mut command, settings.as_deref(), LOOPBACK_WEBHOOKS);
+    add_default(&mut command, settings.as_deref(), FORWARDED_HEADERS);
     Process::spawn(layout, &name, command, settings)
 }
 
-/// Lets webhooks call this machine, unless the user has listed networks.
-fn allow_loopback_webhooks(command: &mut Command, settings: Option<&SettingsFile>) {
-    const SETTING: &str = "webhook-allowed-networks";
-    if std::env::var_os("TIDEGATE_WEBHOOK_ALLOWED_NETWORKS").is_none()
-        && !settings.is_some_and(|file| file.has(SETTING))
-    {
-        command.arg(format!("--{SETTING}=127.0.0.0/8,::1"));
+/// A setting that the user can replace.
+#[derive(Clone, Copy)]
+struct DefaultSetting {
+    name: &'static str,
+    former_name: Option<&'static str>,
+    value: &'static str,
+}
+
+const LOOPBACK_WEBHOOKS: DefaultSetting = DefaultSetting {
+    name: "webhook-allowed-networks",
+    former_name: None,
+    value: "127.0.0.0/8,::1",
+};
+
+/// The same as in the Debian package, the chart and the Kubernetes manifests.
+const FORWARDED_HEADERS: DefaultSetting = DefaultSetting {
+    name: "forwarded-headers",
+    former_name: Some("forwarded-fields"),
+    value: "x-forwarded-for,x-forwarded-proto,x-forwarded-host,x-forwarded-port",
+};
+
+fn add_default(command: &mut Command, settings: Option<&SettingsFile>, default: DefaultSetting) {
+    let is_set = |name: &str| {
+        let variable = format!("TIDEGATE_{}", name.to_uppercase().replace('-', "_"));
+        std::env::var_os(variable).is_some() || settings.is_some_and(|file| file.has(name))
+    };
+    if !is_set(default.name) && !default.former_name.is_some_and(is_set) {
+        command.arg(format!("--{}={}", default.name, default.value));
     }
 }
 
