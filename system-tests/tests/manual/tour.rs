@@ -33,6 +33,11 @@ fn the_tour_works_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+fn an_existing_application_is_served_as_written() -> anyhow::Result<()> {
+    run_page("docs/guides/existing-applications.md", 3)
+}
+
+#[test]
 fn an_api_is_protected_with_keys_as_written() -> anyhow::Result<()> {
     run_page("docs/guides/api-keys.md", 6)
 }
@@ -144,7 +149,7 @@ fn a_draft_is_debugged_as_written() -> anyhow::Result<()> {
 
 #[test]
 fn endpoints_fail_over_and_are_checked_as_written() -> anyhow::Result<()> {
-    run_page("docs/concepts/endpoints.md", 4)
+    run_page("docs/concepts/endpoints.md", 3)
 }
 
 #[test]

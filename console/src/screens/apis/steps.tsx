@@ -7,7 +7,7 @@ import { FormOrYaml } from "@/editor/FormOrYaml";
 import { TextField } from "@/editor/fields";
 import { formatPath, getIn, type Json, listAt, type Path, textAt } from "@/editor/json";
 import { Details } from "@/ui/values";
-import { ENDPOINTS, ENTRYPOINTS, MESSAGE_ENDPOINTS } from "../api/design/connectors";
+import { ENDPOINTS, ENTRYPOINTS, KEEP_HOST, MESSAGE_ENDPOINTS } from "../api/design/connectors";
 import { EntrypointChoice, ListenerAddress } from "../api/design/ListenerFields";
 import { LlmModels } from "../api/design/LlmFields";
 import { entrypointTypes, typeOf } from "../api/design/listeners";
@@ -97,6 +97,7 @@ function Endpoint(): ReactNode {
         />
       )}
       <Settings path={[...ENDPOINT, "configuration"]} settings={address} />
+      {type === "http-proxy" && <Settings path={path} settings={[KEEP_HOST]} />}
       {type === "llm-proxy" && (
         <>
           <ProviderKey />

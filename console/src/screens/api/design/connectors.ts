@@ -94,6 +94,8 @@ export function withDefaultOf(type: string, setting: Setting): Setting {
   return isLong ? { ...setting, default: LONG_CALLS[setting.at] ?? setting.default } : setting;
 }
 
+export const KEEP_HOST = http("http.propagateClientHost", "Send the client's Host");
+
 function httpShared(type: string): Connector["shared"] {
   return {
     "Timeouts and connections": [
@@ -105,7 +107,7 @@ function httpShared(type: string): Connector["shared"] {
       http("http.version", "HTTP version"),
       http("http.keepAlive", "Reuse connections"),
       http("http.followRedirects", "Follow redirects"),
-      http("http.propagateClientHost", "Send the client's Host"),
+      KEEP_HOST,
     ].map((setting) => withDefaultOf(type, setting)),
     Headers: [http("headers", "Set on every request, after all policies", NO_HELP)],
     TLS: below("ssl", TLS),

@@ -30,7 +30,7 @@ export function DefaultStrategy(): ReactNode {
         description="It applies to every deployment that does not skip it. A rollback reaches all edges at once."
         disabled={isReadOnly}
         checked={isSet}
-        onChange={() => set(["rollout"], isSet ? undefined : { waves: ["10%", "50%"] })}
+        onChange={() => set(["rollout"], isSet ? undefined : { waves: ["10%", "50%"], maxErrorRate: "5%" })}
       />
       {isSet && (
         <>
