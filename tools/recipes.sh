@@ -21,6 +21,14 @@ install_conda() {
     micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "$@"
 }
 
+# Unpacks packages in the versions of this Debian release. Installing them would start their services.
+install_debian() {
+    mkdir "$prefix"
+    cd "$prefix"
+    apt-get download -qq -o APT::Sandbox::User=root "$@"
+    find . -maxdepth 1 -name '*.deb' -exec dpkg-deb --extract {} . \; -delete
+}
+
 install_pip() {
     create_venv "$prefix" "$@"
 }

@@ -7,6 +7,7 @@ mod ai;
 mod alerts;
 mod analytics;
 mod apis;
+mod applications;
 mod automation;
 mod categories;
 mod certificates;
