@@ -40,7 +40,7 @@ struct OpenExchange {
     /// The outcome at the response head. Only a success can still change.
     outcome: Outcome,
     end: Class,
-    /// The limit that has ended the body or the tunnel.
+    /// The limit that ended the body or the tunnel.
     expired: Option<TimeLimit>,
     failure: Option<StreamFailure>,
     counters: Arc<ApiCounters>,

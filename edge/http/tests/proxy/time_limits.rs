@@ -1,4 +1,4 @@
-//! A request lasts as long as it makes progress, and its record names the limit that has ended it.
+//! A request lasts as long as it makes progress, and its record names the limit that ended it.
 
 use std::{
     io::{Read as _, Write as _},

@@ -291,8 +291,8 @@ object! {
         enabled: flag(false),
         /// The topics to write.
         topics: TEXTS,
-        /// Whether the messages are durable.
-        deliveryMode: Words(&["DIRECT", "PERSISTENT"]).or("DIRECT"),
+        /// Whether the messages are durable. A restart of the broker loses `DIRECT` messages.
+        deliveryMode: Words(&["DIRECT", "PERSISTENT"]).or("PERSISTENT"),
         /// Whether a message that the broker releases as unroutable gets 500, instead of being dropped.
         mandatory: flag(false).in_v2(DefaultValue::Flag(true)),
     }

@@ -139,7 +139,7 @@ fn read_connector(
         SOLACE => {
             let producer = shared.part(&kafka_connection::producer);
             let mode = producer.text(&solace_producer::deliveryMode, crate::limits::NAME);
-            let is_persistent = mode.is_some_and(|mode| mode.eq_ignore_ascii_case("persistent"));
+            let is_persistent = mode.is_none_or(|mode| mode.eq_ignore_ascii_case("persistent"));
             let server = BrokerServer::at_url(own, shared);
             (
                 MessageConnector::Solace {
