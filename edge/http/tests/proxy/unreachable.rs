@@ -40,7 +40,9 @@ fn no_request_fails_while_one_target_of_a_list_is_down() {
         assert!(!edge.scrape().contains(r#"api="a",status="4xx"} 1"#));
         let snapshot = edge.live.load().unwrap();
         let failure = snapshot
-            .find("a")
+            .apis()
+            .iter()
+            .next()
             .unwrap()
             .api
             .backend

@@ -251,11 +251,9 @@ impl Session {
         if let (Framing::Length(length), Some(max)) = (head.framing, bytes_max)
             && length > max
         {
-            let with_body = head.parts.method != Method::HEAD;
-            worker
-                .handler
-                .rejected_request(Rejection::BodyTooLarge, &head.parts, info);
-            self.reject(worker, Rejection::BodyTooLarge, with_body)
+            let (rejection, request) = (Rejection::BodyTooLarge, &head.parts);
+            worker.handler.rejected_request(rejection, request, info);
+            self.reject(worker, rejection, request.method != Method::HEAD)
                 .await;
             return Next::Abort;
         }

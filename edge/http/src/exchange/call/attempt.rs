@@ -17,7 +17,7 @@ use super::{
     ejection::AwaitedCall,
     redirect::SentRequest,
     request_head::build_head,
-    transfer::{EndpointCall, Transfer},
+    transfer::{EndpointCall, ResponseReader, Transfer},
 };
 use crate::{
     endpoint::{Destination, RuledGroup},
@@ -127,28 +127,7 @@ pub(super) async fn attempt_at<'s>(
     let (target, group) = (destination.target(), destination.group);
     let endpoint = destination.endpoint.clone();
     let mut parts = build_head(exchange, &destination)?;
-    // The rule of a route passes requests unchanged, and has no endpoints of the API.
-    if has_destination(&parts.method)
-        && destination.path.is_none()
-        && std::ptr::eq(backend, &raw const transfer.route.served.api.backend)
-    {
-        map_destination(
-            &mut parts.headers,
-            transfer.route,
-            &endpoint,
-            &ClientUrl::of(&exchange.request),
-        );
-    }
-    // A log of the payload needs plain content too.
-    if endpoint.propagated.accept_encoding
-        && (transfer.steps_read_response
-            || transfer
-                .capture
-                .as_ref()
-                .is_some_and(|capture| capture.has_payloads()))
-    {
-        parts.headers.discard(&ACCEPT_ENCODING);
-    }
+    adapt_headers(&mut parts, exchange, transfer, &destination);
     complete_head(&mut parts, exchange, transfer);
     let spans = transfer.spans.as_deref_mut();
     let span = spans.and_then(|spans| spans.attempt(&endpoint.name, target, &mut parts));
@@ -167,10 +146,8 @@ pub(super) async fn attempt_at<'s>(
         Some(failover) => within(failover.slow_call, transfer, Box::pin(sending)).await,
     };
     let duration = started.elapsed();
-    let status = match &sent {
-        Ok(Ok(reply)) => Some(reply.response.status),
-        _ => None,
-    };
+    let reply = sent.as_ref().ok().and_then(|sent| sent.as_ref().ok());
+    let status = reply.map(|reply| reply.response.status);
     if let (Ok(sent), None) = (&sent, &destination.target_override) {
         endpoint.reachability.record(sent.as_ref().err());
     }
@@ -216,6 +193,36 @@ pub(super) async fn attempt_at<'s>(
     Ok(())
 }
 
+/// Maps `Destination` to the endpoint, and offers it no coding that would hide the response from a reader.
+#[inline]
+fn adapt_headers(
+    parts: &mut RequestParts,
+    exchange: &Exchange,
+    transfer: &Transfer<'_>,
+    destination: &Destination<'_>,
+) {
+    let (route, endpoint) = (transfer.route, &destination.endpoint);
+    // The rule of a route passes requests unchanged, and has no endpoints of the API.
+    if has_destination(&parts.method)
+        && destination.path.is_none()
+        && std::ptr::eq(route.backend, &raw const route.served.api.backend)
+    {
+        let client = ClientUrl::of(&exchange.request);
+        map_destination(&mut parts.headers, route, endpoint, &client);
+    }
+    let is_logged = || {
+        transfer
+            .capture
+            .as_ref()
+            .is_some_and(|capture| capture.has_payloads())
+    };
+    if endpoint.propagated.accept_encoding
+        && (transfer.response_reader != ResponseReader::Client || is_logged())
+    {
+        parts.headers.discard(&ACCEPT_ENCODING);
+    }
+}
+
 #[inline]
 pub(super) fn complete_head(
     parts: &mut RequestParts,
@@ -227,7 +234,7 @@ pub(super) fn complete_head(
         Hop::of(&exchange.request, transfer.peer),
         &mut parts.headers,
     );
-    if transfer.reads_response {
+    if transfer.response_reader == ResponseReader::Protocol {
         // Without the header, an endpoint may choose any coding.
         parts
             .headers

@@ -19,5 +19,5 @@ pub(super) use self::{
     attempt::{AttemptError, attempt},
     connect::attempt_reachable,
     request_head::apply_endpoint_headers,
-    transfer::{EndpointCall, Transfer},
+    transfer::{EndpointCall, ResponseReader, Transfer},
 };

@@ -42,6 +42,17 @@ pub(in crate::exchange) struct EndpointCall<'s> {
     pub(in crate::exchange) duration: Duration,
 }
 
+/// Who reads the content of the response. A later variant allows the endpoint fewer codings.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::exchange) enum ResponseReader {
+    /// Only the client, whose codings can be offered to the endpoint.
+    Client,
+    /// A step, which needs plain content or decodes it.
+    Step,
+    /// The protocol, which reads the content as it passes, and cannot decode it.
+    Protocol,
+}
+
 /// What the pipeline, the protocol and the calls share besides the [`Exchange`].
 pub(in crate::exchange) struct Transfer<'s> {
     pub(in crate::exchange) gateway: &'s Gateway,
@@ -64,10 +75,7 @@ pub(in crate::exchange) struct Transfer<'s> {
     pub(in crate::exchange) called: Option<EndpointCall<'s>>,
     /// The calls that an endpoint may have acted on, including abandoned ones.
     pub(super) delivered_calls: u8,
-    /// Whether the protocol reads responses as they pass, so that they must not be compressed.
-    pub(in crate::exchange) reads_response: bool,
-    /// Whether a step may read the response, so that the client's codings must not be offered to the endpoint.
-    pub(in crate::exchange) steps_read_response: bool,
+    pub(super) response_reader: ResponseReader,
     /// Whether the response holds the responder's headers, in addition to those that request steps
     /// set.
     pub(in crate::exchange) has_responded: bool,
@@ -95,6 +103,12 @@ pub(in crate::exchange) struct Transfer<'s> {
 type Read = Result<(), Box<Failure>>;
 
 impl<'s> Transfer<'s> {
+    /// Restricts the codings of the response to those that `reader` can read.
+    #[inline]
+    pub(in crate::exchange) fn add_reader(&mut self, reader: ResponseReader) {
+        self.response_reader = self.response_reader.max(reader);
+    }
+
     #[inline]
     pub(in crate::exchange) fn new(
         gateway: &'s Gateway,
@@ -117,8 +131,7 @@ impl<'s> Transfer<'s> {
             awaited: None,
             called: None,
             delivered_calls: 0,
-            reads_response: false,
-            steps_read_response: false,
+            response_reader: ResponseReader::Client,
             has_responded: false,
             response_body: Body::Empty,
             is_endless: false,

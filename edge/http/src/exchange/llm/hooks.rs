@@ -25,7 +25,7 @@ use super::{
 use crate::{
     compile::LlmApi,
     exchange::{
-        call::Transfer,
+        call::{ResponseReader, Transfer},
         failures::{Interruption, failure},
         json_response::{JSON, media_type, message_of, set_json, untemplated_failure},
         protocol::{Admitted, Pending, Protocol},
@@ -56,7 +56,7 @@ impl<'s> Protocol<'s> for Llm<'s> {
         exchange: &'a mut Exchange,
         transfer: &'a mut Transfer<'s>,
     ) -> Pending<'a, Interruption> {
-        transfer.reads_response = true;
+        transfer.add_reader(ResponseReader::Protocol);
         transfer.stream_failure = Some(self.account.failure.clone());
         transfer.usage = Some(Rc::clone(&self.account));
         exchange.ai = Some(Box::new(AiCall::Llm(LlmCall::default())));

@@ -21,7 +21,7 @@ use super::{
 use crate::{
     compile::{METADATA_PATH, Tools},
     exchange::{
-        call::Transfer,
+        call::{ResponseReader, Transfer},
         failures::{Interruption, no_entrypoint},
         json_response::{JSON, media_type},
     },
@@ -103,7 +103,7 @@ impl Mcp<'_> {
         }
         self.message = Arc::clone(&call.message);
         exchange.ai = Some(Box::new(AiCall::Mcp(call)));
-        transfer.reads_response = true;
+        transfer.add_reader(ResponseReader::Protocol);
         Ok(())
     }
 

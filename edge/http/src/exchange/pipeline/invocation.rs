@@ -11,7 +11,7 @@ use tidegate_policy::{
 
 use super::state::RequestPipeline;
 use crate::exchange::{
-    call::{Transfer, attempt_reachable, failover},
+    call::{ResponseReader, Transfer, attempt_reachable, failover},
     protocol::AnyProtocol,
 };
 
@@ -25,7 +25,9 @@ impl RequestPipeline<'_> {
             respond(exchange, transfer, protocol).await?;
         } else {
             let around = std::mem::take(&mut exchange.interceptors);
-            transfer.steps_read_response |= around.iter().any(|one| one.reads_response());
+            if around.iter().any(|one| one.reads_response()) {
+                transfer.add_reader(ResponseReader::Step);
+            }
             // Outside all interceptors, so that none takes the time of an upload for the endpoint's.
             if around.iter().any(|one| one.repeats_request()) {
                 // A cache takes the model from the body.

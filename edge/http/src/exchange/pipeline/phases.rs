@@ -16,6 +16,7 @@ use crate::{
     compile::{CompiledApi, ServedApi},
     cors::{CorsRequest, skip_security},
     exchange::{
+        call::ResponseReader,
         failures::{Interruption, ambiguous_content, request_timeout},
         protocol::{Admitted, EnteredFlows},
         timeout::with_timeout,
@@ -118,7 +119,9 @@ impl<'s> RequestPipeline<'s> {
             preparing.await?;
         }
         entered.require_match()?;
-        self.transfer.steps_read_response = entered.reads_response();
+        if entered.reads_response() {
+            self.transfer.add_reader(ResponseReader::Step);
+        }
 
         if !is_preflight {
             match self.access_of_long_call() {
