@@ -568,7 +568,7 @@ export const OBJECTS = {
   solace_producer: {
     enabled: {"kind":"flag","default":false,"description":"Whether clients can publish."},
     topics: {"kind":"list","description":"The topics to write."},
-    deliveryMode: {"kind":"choice","options":["DIRECT","PERSISTENT"],"default":"DIRECT","description":"Whether the messages are durable."},
+    deliveryMode: {"kind":"choice","options":["DIRECT","PERSISTENT"],"default":"PERSISTENT","description":"Whether the messages are durable. A restart of the broker loses `DIRECT` messages."},
     mandatory: {"kind":"flag","default":false,"v2Default":true,"description":"Whether a message that the broker releases as unroutable gets 500, instead of being dropped."},
   },
   split_group: {
