@@ -22,6 +22,9 @@ class Tidegate:
     def observe(self, apis: Sequence[Api], client: Client) -> dict[str, list[Observation]]:
         rejections = self.lint(apis)
         command = [str(self.program), "dev", "--no-sample", "--free-ports", "--data-dir", "data"]
+        # The edge's own default, which `dev` replaces. Gravitee adds none of these headers.
+        (self.folder / "edge.toml").write_text('forwarded-headers = ""\n')
+        command += ["--edge-config", "edge.toml"]
         endpoints = self.folder / "data/endpoints.json"
         with running(command, self.folder, endpoints):
             port = int(json.loads(endpoints.read_text())["edges"][0]["http"].split(":")[-1])
