@@ -61,9 +61,8 @@ pub fn build(
             }
             let path = format!("{path}.endpoints[{index}]");
             let built = Arc::new(build_endpoint(owner, group, endpoint, &path, node, scope)?);
-            if let Some(before) =
-                previous.and_then(|previous| previous.static_endpoint(&endpoint.name))
-            {
+            let before = previous.and_then(|previous| previous.static_endpoint(&endpoint.name));
+            if let Some(before) = before {
                 built.inherit_health(before);
             }
             endpoints.needs_exchange |= built.follows_redirects || built.propagated.host;

@@ -104,25 +104,20 @@ impl Gateway {
             completion.count(recorder)
         });
         let log = self.access_log.as_ref();
-        let pending = (log.is_some() || counted.as_ref().is_some_and(|counted| counted.is_sampled))
-            .then(|| {
-                let mut record = RequestSummary::of(request).unrouted(
-                    status,
-                    &ids,
-                    connection,
-                    &self.context.node,
-                    arrival,
-                );
-                if let Some(api) = api {
-                    record.api_id = Some(api.id.as_str().into());
-                    record.api_name = Some(api.name.as_str().into());
-                }
-                record.error_key = error_key.map(str::to_owned);
-                record.error_message = failure
-                    .and_then(|failure| failure.cause.as_deref())
-                    .map(str::to_owned);
-                PendingRecord::new(record, log, &self.metrics)
-            });
+        let is_sampled = counted.as_ref().is_some_and(|counted| counted.is_sampled);
+        let pending = (log.is_some() || is_sampled).then(|| {
+            let (summary, node) = (RequestSummary::of(request), &self.context.node);
+            let mut record = summary.unrouted(status, &ids, connection, node, arrival);
+            if let Some(api) = api {
+                record.api_id = Some(api.id.as_str().into());
+                record.api_name = Some(api.name.as_str().into());
+            }
+            record.error_key = error_key.map(str::to_owned);
+            record.error_message = failure
+                .and_then(|failure| failure.cause.as_deref())
+                .map(str::to_owned);
+            PendingRecord::new(record, log, &self.metrics)
+        });
         let observers = Observers {
             outcome,
             counters,

@@ -1,6 +1,9 @@
 //! One call to one endpoint.
 
-use std::{sync::Arc, time::Instant};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use http::header::{ACCEPT_ENCODING, HeaderValue, SET_COOKIE};
 use tidegate_edge_core::spans::finish_client_span;
@@ -22,6 +25,7 @@ use super::{
 use crate::{
     endpoint::{Destination, RuledGroup},
     exchange::{
+        Gateway,
         failures::{connection_error, no_endpoint, upstream_failure},
         location::{ClientUrl, has_destination, map_destination},
         outcome::Class,
@@ -146,14 +150,7 @@ pub(super) async fn attempt_at<'s>(
         Some(failover) => within(failover.slow_call, transfer, Box::pin(sending)).await,
     };
     let duration = started.elapsed();
-    let reply = sent.as_ref().ok().and_then(|sent| sent.as_ref().ok());
-    let status = reply.map(|reply| reply.response.status);
-    if let (Ok(sent), None) = (&sent, &destination.target_override) {
-        endpoint.reachability.record(sent.as_ref().err());
-    }
-    endpoint
-        .traffic
-        .count(gateway.metrics.number(), status, duration);
+    count_call(gateway, &destination, sent.as_ref().ok(), duration);
     if let Some(span) = span {
         let result = sent.as_ref().map_or(Err("timeout"), |sent| {
             sent.as_ref().map_err(upstream_error_kind)
@@ -191,6 +188,24 @@ pub(super) async fn attempt_at<'s>(
         transfer.on_body_end(move |class| call.end(class));
     }
     Ok(())
+}
+
+/// Updates the endpoint's reachability and traffic. `result` is `None` if the call was given up.
+#[inline]
+fn count_call(
+    gateway: &Gateway,
+    destination: &Destination<'_>,
+    result: Option<&Result<UpstreamReply, UpstreamError>>,
+    duration: Duration,
+) {
+    let endpoint = &destination.endpoint;
+    if let (Some(result), None) = (result, &destination.target_override) {
+        endpoint.reachability.record(result.as_ref().err());
+    }
+    let reply = result.and_then(|result| result.as_ref().ok());
+    let status = reply.map(|reply| reply.response.status);
+    let worker = gateway.metrics.number();
+    endpoint.traffic.count(worker, status, duration);
 }
 
 /// Maps `Destination` to the endpoint, and offers it no coding that would hide the response from a reader.

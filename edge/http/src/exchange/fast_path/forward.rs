@@ -32,8 +32,7 @@ impl FastPath<'_> {
         parts: &mut RequestParts,
         body: Body,
     ) -> Result<(Box<Response>, Duration), Box<Failure>> {
-        let (gateway, correlation) = (self.gateway, &self.correlation);
-        let forwarding = &gateway.context.settings.forwarding;
+        let gateway = self.gateway;
         let endpoints = &self.route.backend.endpoints;
         let endpoint = gateway.random(|random| endpoints.next(random));
         let endpoint = endpoint.ok_or_else(no_endpoint)?;
@@ -48,15 +47,7 @@ impl FastPath<'_> {
         parts.raw_target = raw_target;
         self.endpoint = Some(endpoint);
         let endpoint = self.endpoint.as_ref().ok_or_else(no_endpoint)?;
-        parts.version = Version::HTTP_11;
-        correlation.ids.write(&mut parts.headers);
-        apply_endpoint_headers(&mut parts.headers, endpoint);
-        if !forwarding.fields.is_empty() {
-            forwarding.add_headers(self.hop(), &mut parts.headers);
-        }
-        if !endpoint.headers.is_empty() {
-            remove_shadowing(&mut parts.headers, &[]);
-        }
+        self.complete_head(parts, endpoint);
         let version = endpoint.target.options().version;
         let body = filter_trailers(body, &parts.headers, None, version);
         // HTTP/2 consumes the head, but rendering a failure may need it.
@@ -97,6 +88,21 @@ impl FastPath<'_> {
         })?;
         self.complete_response(&mut response, endpoint, saved.as_ref().unwrap_or(parts));
         Ok((response, elapsed))
+    }
+
+    /// Adds the headers of the edge and the endpoint.
+    #[inline]
+    fn complete_head(&self, parts: &mut RequestParts, endpoint: &CompiledEndpoint) {
+        let forwarding = &self.gateway.context.settings.forwarding;
+        parts.version = Version::HTTP_11;
+        self.correlation.ids.write(&mut parts.headers);
+        apply_endpoint_headers(&mut parts.headers, endpoint);
+        if !forwarding.fields.is_empty() {
+            forwarding.add_headers(self.hop(), &mut parts.headers);
+        }
+        if !endpoint.headers.is_empty() {
+            remove_shadowing(&mut parts.headers, &[]);
+        }
     }
 
     /// Maps the response's `Location` to the API, and adds the correlation headers.

@@ -67,24 +67,14 @@ pub(super) async fn admit(
     };
     let pipeline = Box::new(begin(gateway, &route, channel));
     let entering = pin!(pipeline.enter_push(plan, subscribe, message_flows));
-    let entered = with_timeout(
-        route
-            .backend
-            .timeout
-            .limit(gateway.context.settings.request_timeout),
-        entering,
-    )
-    .await;
+    let edge_limit = gateway.context.settings.request_timeout;
+    let entered = with_timeout(route.backend.timeout.limit(edge_limit), entering).await;
     let entered = entered.unwrap_or_else(|limit| Err(request_timeout(limit).into()));
     let (mut exchange, flows) =
         entered.map_err(|interruption| failure_of(interruption, &route.served.info))?;
     let (api, services) = (&route.served.api, route.services(&gateway.services));
-    let is_logged = match api
-        .analytics
-        .logging
-        .as_ref()
-        .map(|logging| logging.condition())
-    {
+    let logging = api.analytics.logging.as_ref();
+    let is_logged = match logging.map(|logging| logging.condition()) {
         Some(Some(condition)) => exchange
             .evaluate_condition(condition, services)
             .await
