@@ -5,7 +5,14 @@ test("a new group begins with the defaults of tidegate/v2", () => {
   expect(newGroup("http-proxy")).toEqual({
     type: "http-proxy",
     endpoints: [{ type: "http-proxy", inheritConfiguration: true }],
-    sharedConfiguration: { http: { maxConcurrentConnections: 1024 } },
+    sharedConfiguration: {
+      http: {
+        maxConcurrentConnections: 1024,
+        propagateClientAcceptEncoding: true,
+        readTimeout: 60000,
+        useCompression: false,
+      },
+    },
   });
   expect(newGroup("llm-proxy")).not.toHaveProperty("sharedConfiguration");
 });
