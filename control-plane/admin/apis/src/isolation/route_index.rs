@@ -118,10 +118,11 @@ impl RouteIndex {
     }
 
     /// Returns whether any client may be calling `other` by the host of `claim`. An API without a host responds to every name, but
-    /// a name that no further API has is taken to be new.
+    /// a name that no further API has is taken to be new, unless both claims name a path.
     pub fn may_share_clients(&self, claim: &ListenerClaim, other: &ListenerClaim) -> bool {
         let class = Hosts::of(claim);
-        if other.host.is_some() || class == Hosts::Many {
+        let names_path = |claim: &ListenerClaim| claim.path.len() > 1;
+        if other.host.is_some() || class == Hosts::Many || names_path(claim) && names_path(other) {
             return true;
         }
         let paths = self

@@ -97,7 +97,7 @@ fn a_team_replaces_what_an_administrator_has_granted_until_the_host_is_shared() 
     let mut cluster = teams("/a");
     assert_eq!(
         codes(cluster.deploy(ADMIN, &[uploaded("b", "b.test")])),
-        ["host-shared"]
+        [""; 0]
     );
     cluster.deploy("bob", &[uploaded("b", "b.test")]).unwrap();
     assert_eq!(field(&cluster, "b-tls", "hosts"), json!(["b.test"]));

@@ -106,6 +106,7 @@ fn a_new_host_breaks_no_api_without_a_host() {
     let at = |name: &str, path: &str| {
         let mut document = orders(path, "key-less", "published");
         document["metadata"] = json!({"name": name});
+        document["spec"]["plans"] = json!([{"name": "Open", "security": {"type": "key-less"}}]);
         [document]
     };
     let mut cluster = Cluster::new();
