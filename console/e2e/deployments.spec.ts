@@ -85,8 +85,10 @@ test("deploy, roll back and promote say beforehand what they will do", async ({ 
     configuration: { rate: { limit: 5, periodTime: 1, periodTimeUnit: "SECONDS" } },
   };
   const flows = [{ name: "Limit", request: [limit] }];
-  await system.apply([system.api("announced")], "--deploy", "--wait");
-  await system.apply([system.api("announced", { flows })]);
+  // The second plan gets no requests, which gives a warning.
+  const plans = ["Free", "Spare"].map((name) => ({ name, security: { type: "key-less" }, status: "published" }));
+  await system.apply([system.api("announced", { plans })], "--deploy", "--wait");
+  await system.apply([system.api("announced", { plans, flows })]);
   await page.goto(system.url("apis/announced/deployments?release=deploy"));
   await expect(dialog.getByRole("region", { name: "What changes" })).toContainText("sets a new limit");
   await expect(dialog.getByRole("region", { name: "Warnings" })).toContainText(/keyless/i);
@@ -97,7 +99,7 @@ test("deploy, roll back and promote say beforehand what they will do", async ({ 
   await expect(dialog).toContainText("Active on 1 of 1 edge");
   await expect(page.getByText(/keyless/i)).toHaveCount(0);
 
-  await system.apply([system.api("announced", { flows, apiVersion: "never deployed" })]);
+  await system.apply([system.api("announced", { plans, flows, apiVersion: "never deployed" })]);
   await inDialog(page, "Done").click();
   await button(page, "Roll back: deployment 1").click();
   await expect(dialog.getByRole("region", { name: "What changes" })).toContainText("rate-limit");
