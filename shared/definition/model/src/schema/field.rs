@@ -19,7 +19,7 @@ pub struct Field {
     pub default: DefaultValue,
     /// What `tidegate/v2` writes if it is absent; [`DefaultValue::None`] if the editions agree.
     pub v2_default: DefaultValue,
-    /// The conditions, besides [`Self::applies`], under which `tidegate/v2` writes that default, or those of the fields inside.
+    /// The conditions, besides `applies`, under which `tidegate/v2` writes that default, or those of the fields inside.
     pub v2_when: &'static [Applies<'static>],
     /// Whether it must be present.
     pub is_required: bool,
