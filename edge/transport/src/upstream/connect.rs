@@ -12,7 +12,8 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
 use super::{
-    TargetOptions, UpstreamError, UpstreamTarget, UpstreamVersion, proxy::tunnel, resolve::Resolver,
+    TargetOptions, UpstreamError, UpstreamTarget, UpstreamVersion, proxy::tunnel,
+    resolve::Resolver, tls::explain_untrusted,
 };
 use crate::io::Io;
 
@@ -97,7 +98,7 @@ async fn connect_untimed(
     let stream = connector
         .connect(tls.server_name.clone(), stream)
         .await
-        .map_err(UpstreamError::Tls)?;
+        .map_err(|error| UpstreamError::Tls(explain_untrusted(error)))?;
     let is_http2 = stream.get_ref().1.alpn_protocol() == Some(b"h2");
     let io = Io::Tls(Box::new(tokio_rustls::TlsStream::Client(stream)));
     Ok(Connected { io, is_http2 })

@@ -662,7 +662,11 @@ fn certificates_are_checked_as_configured() {
             let got = get(&UpstreamPools::new(1), &target).await;
             match got {
                 Ok(body) => assert!(accepted && body == b"ok", "{verification:?} {name:?}"),
-                Err(UpstreamError::Tls(_)) => assert!(!accepted, "{verification:?} {name:?}"),
+                Err(UpstreamError::Tls(cause)) => {
+                    assert!(!accepted, "{verification:?} {name:?}");
+                    let names_remedy = cause.to_string().contains("ssl.trustStore");
+                    assert!(roots.is_some() || names_remedy, "{cause}");
+                }
                 Err(error) => panic!("{verification:?} {name:?}: {error:?}"),
             }
         }
