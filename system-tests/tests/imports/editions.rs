@@ -66,7 +66,8 @@ fn a_converted_api_keeps_its_subscriptions_secrets_and_counters() -> anyhow::Res
 
     let pets = system.write("pets.yaml", PETS)?;
     system.ok(&["import", &pets, "--edition", "v2"])?;
-    system.ok(&["import", &pets, "--update", "Pets"])?;
+    let without_servers = system.write("newer.yaml", &PETS.replace("servers:", "x-servers:"))?;
+    system.ok(&["import", &without_servers, "--update", "Pets"])?;
     assert!(
         system
             .ok(&["export", "Pets"])?

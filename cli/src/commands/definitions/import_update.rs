@@ -31,17 +31,25 @@ pub(super) async fn run(
     let (api, mut draft) = read_draft(global, &api).await?;
     let pages = if_permitted(documentation::description_pages(global, api.id.clone()).await)?
         .unwrap_or_default();
-    let options = Options {
+    let mut options = Options {
         definition: tidegate_import::options_of(&draft, &given.definition),
         with_documentation: given.with_documentation.or(Some(!pages.is_empty())),
         edition: given.edition,
     };
     let invalid = |violations: Vec<Violation>| Failure::from(violations_status(&violations));
+    let import =
+        |options: &Options| tidegate_import::import(name, content, options, &Parts::default());
+    let mut imported = import(&options);
+    // The document's own server comes first, so that a change of it gets a warning.
+    if imported.is_err() && options.definition.target.is_none() {
+        options.definition.target = tidegate_import::target_of(&draft).map(str::to_owned);
+        imported = import(&options);
+    }
     let Imported {
         definition,
         page,
         mut notices,
-    } = tidegate_import::import(name, content, &options, &Parts::default()).map_err(invalid)?;
+    } = imported.map_err(invalid)?;
     notices.extend(
         tidegate_import::update(&mut draft, &definition, &given.definition)
             .map_err(|found| invalid(vec![found.in_source(name)]))?,
@@ -157,7 +165,7 @@ fn page_manifest(
         _ => {
             notices.push(
                 Notice::new(
-                    NoticeCode::PageLeftOut,
+                    NoticeCode::NoDocumentation,
                     "",
                     "the API has several pages of this type",
                 )

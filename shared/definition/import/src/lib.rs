@@ -25,4 +25,4 @@ pub use bundle::{Bundled, Files, NoFiles, bundle};
 pub use import::import;
 pub use imported::{Imported, Options};
 pub use mcp::{Selection, Tools, generate_tools, set_tools};
-pub use update::{options_of, update};
+pub use update::{options_of, target_of, update};

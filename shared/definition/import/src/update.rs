@@ -91,6 +91,13 @@ pub fn options_of(draft: &Value, given: &OpenapiImport) -> OpenapiImport {
     }
 }
 
+/// Returns the URL of a draft's first endpoint, which stands in for the server of a document that names none.
+#[must_use]
+pub fn target_of(draft: &Value) -> Option<&str> {
+    let configuration = Definition::of(draft).groups.first()?.configuration;
+    configuration.get("target")?.as_str()
+}
+
 /// Updates a draft from the definition of an import, and returns what deserves a look. Its listeners and endpoints change only
 /// if `given` has a context path or a target.
 ///
