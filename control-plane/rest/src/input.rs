@@ -262,7 +262,7 @@ pub(crate) fn invalid(details: Vec<ProblemDetail>) -> Problem {
     let message = match details.as_slice() {
         [only] if only.location.is_empty() => only.message.clone(),
         [only] => format!("{}: {}", only.location, only.message),
-        many => format!("{} violations", many.len()),
+        many => format!("the input has {} errors", many.len()),
     };
     Problem {
         details,

@@ -365,7 +365,7 @@ fn not_found_message(kind: &str, name: &str) -> String {
 fn summary(violations: &[Violation]) -> String {
     match violations {
         [only] => only.to_string(),
-        many => format!("{} violations", many.len()),
+        many => format!("the input has {} errors", many.len()),
     }
 }
 

@@ -145,7 +145,7 @@ pub fn failed_precondition(code: ErrorCode, message: &str, violations: &[Violati
 pub fn violations_status(violations: &[Violation]) -> Status {
     let message = match violations {
         [only] => only.to_string(),
-        many => format!("{} violations", many.len()),
+        many => format!("the input has {} errors", many.len()),
     };
     invalid(ErrorCode::Invalid, &message, violations)
 }
@@ -232,7 +232,7 @@ fn with_violations(
             Some(left) => space = left,
             None => {
                 let left_out = violations.len().saturating_sub(position);
-                details.add_bad_request_violation("", format!("{left_out} more violations"));
+                details.add_bad_request_violation("", format!("{left_out} more errors"));
                 break;
             }
         }
@@ -322,7 +322,7 @@ mod tests {
         let many: Vec<_> = (0..1000)
             .map(|n| Violation::new(format!("flows[{n}]"), "x", "y".repeat(200)))
             .collect();
-        let status = failed_precondition(ErrorCode::ApiNotDeployable, "1000 violations", &many);
+        let status = failed_precondition(ErrorCode::ApiNotDeployable, "1000 errors", &many);
         assert_eq!(status.code(), Code::FailedPrecondition);
         assert!(
             status.details().len() < 11 * 1024,
@@ -330,7 +330,7 @@ mod tests {
             status.details().len()
         );
         let read = field_violations(&status);
-        let more = format!("{} more violations", 1000 - (read.len() - 1));
+        let more = format!("{} more errors", 1000 - (read.len() - 1));
         assert_eq!(read.last().unwrap().description, more);
     }
 

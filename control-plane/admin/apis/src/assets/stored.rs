@@ -95,7 +95,7 @@ pub fn parse_definition(
     definition: &Value,
 ) -> Result<AssetDefinition, AdminError> {
     AssetDefinition::from_canonical(kind, definition).map_err(|found| {
-        AdminError::Internal(format!("a stored {kind} has {} violations", found.len()))
+        AdminError::Internal(format!("a stored {kind} has {} errors", found.len()))
     })
 }
 
