@@ -1,6 +1,7 @@
 //! Checks that a test calls an edge with each new field of an API. A field that is only declared would pass all other checks.
 
 use std::{
+    collections::HashSet,
     fs,
     path::{Path, PathBuf},
 };
@@ -16,7 +17,10 @@ pub(super) fn check(root: &Path, sources: &[PathBuf]) -> anyhow::Result<Vec<Stri
             tests += &fs::read_to_string(root.join(path))?;
         }
     }
-    let untested = fields_with_since(&declarations).filter(|name| !tests.contains(name));
+    let words: HashSet<_> = tests
+        .split(|letter: char| !letter.is_alphanumeric())
+        .collect();
+    let untested = fields_with_since(&declarations).filter(|name| !words.contains(name));
     Ok(untested
         .map(|name| {
             format!("{DECLARATIONS}: no test in edge/*/tests or system-tests sets `{name}`")
