@@ -93,6 +93,7 @@ fn is_difference(code: NoticeCode) -> bool {
             | NoticeCode::NoEffect
             | NoticeCode::OptionalBlacklist
             | NoticeCode::UnknownField
+            | NoticeCode::UnknownProperty
             | NoticeCode::UnknownVariable
             | NoticeCode::UnservedEntrypoint
     )

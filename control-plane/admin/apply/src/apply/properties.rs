@@ -34,7 +34,7 @@ pub(super) fn seal(
             Ok(()) => {}
             Err(OpenError::NotSealed) => notices.push(
                 Notice::new(
-                    NoticeCode::Undeployable,
+                    NoticeCode::ForeignSecret,
                     path,
                     format!("{}, so it cannot be deployed", OpenError::NotSealed),
                 )
@@ -176,7 +176,7 @@ mod tests {
         assert_eq!(kept, foreign);
         assert_eq!(
             (notices[0].code.as_str(), &*notices[0].path),
-            ("undeployable", "properties[0].value")
+            ("foreign-secret", "properties[0].value")
         );
     }
 

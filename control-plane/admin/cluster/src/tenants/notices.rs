@@ -74,7 +74,7 @@ fn unknown_tenant(api: &Api, edges: &Tenants) -> Option<Notice> {
         "no connected edge has the tenant {unknown:?}, and the edge {edge} of the tenant {tenant:?} uses the endpoint {used:?}"
     );
     Some(Notice::new(
-        NoticeCode::UnreachableEndpoint,
+        NoticeCode::UnknownTenant,
         "endpointGroups",
         message,
     ))

@@ -138,7 +138,7 @@ impl Findings<'_> {
                     step.policy, reason.expected
                 )
             };
-            let notice = Notice::new(NoticeCode::Undeployable, reason.path, message);
+            let notice = Notice::new(NoticeCode::UndeployableStep, reason.path, message);
             self.notices
                 .push(notice.with_remedy("Replace or remove the step."));
         }
@@ -174,7 +174,7 @@ impl Findings<'_> {
             );
             let path = format!("{path}.security.type");
             self.notices.push(
-                Notice::new(NoticeCode::UnknownPolicy, path, message)
+                Notice::new(NoticeCode::UnsupportedSecurity, path, message)
                     .with_remedy("Choose another security type, or close the plan."),
             );
             return;

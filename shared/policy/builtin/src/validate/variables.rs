@@ -245,7 +245,7 @@ impl Checker {
                     }) {
                         let hint = hint("", property, known.split(' '));
                         self.add(
-                            NoticeCode::UnknownVariable,
+                            NoticeCode::UnknownProperty,
                             path,
                             format!("#{variable} has no property {property:?}; {hint}"),
                         );

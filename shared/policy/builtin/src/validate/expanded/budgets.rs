@@ -122,7 +122,7 @@ impl ModelGaps {
             .collect();
         if budget.unit == BudgetUnit::Money && !effects.is_empty() {
             notices.push(Notice::new(
-                NoticeCode::BudgetUnbounded,
+                NoticeCode::ModelUnpriced,
                 path,
                 effects.join("; "),
             ));

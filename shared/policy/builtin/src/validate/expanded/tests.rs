@@ -584,7 +584,7 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
     for (flow, expected) in [
         (
             json!({"selectors": on_path, "request": [strip]}),
-            "uncovered-route",
+            "skipped-for-tools",
         ),
         (
             json!({"selectors": on_path, "request": [rbac(), strip]}),
@@ -592,17 +592,20 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
         ),
         (
             json!({"selectors": on_path, "request": [rbac()], "response": [strip]}),
-            "uncovered-route",
+            "skipped-for-tools",
         ),
-        (json!({"request": [filter("blacklist")]}), "uncovered-route"),
+        (
+            json!({"request": [filter("blacklist")]}),
+            "skipped-for-tools",
+        ),
         (json!({"request": [filter("whitelist")]}), ""),
-        (when("{#request.headers['x'] == 'a'}"), "never-matches"),
+        (when("{#request.headers['x'] == 'a'}"), "list-comparison"),
         (block("{#api.properties['a']}"), "optional-blacklist"),
         (block("{#api.properties['a'] ?: ''}"), ""),
         (when("{#request.pathInfo == '/mcp'}"), ""),
         (
             when("{#context.attributes['p'] == '/mcp'}"),
-            "uncovered-route",
+            "skipped-for-tools",
         ),
         (
             when("{#request.params.getFirst('to') == 'a@b.test'}"),

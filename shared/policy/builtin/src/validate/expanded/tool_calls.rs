@@ -44,7 +44,7 @@ pub(super) fn skipped_for_tools(
             "the step depends on the path {mcp_path}, but a tool call has the path of its tool"
         );
         let remedy = "Give its flow a selector of type `mcp` instead, or the paths of the tools.";
-        Notice::new(NoticeCode::UncoveredRoute, &placed.path, message).with_remedy(remedy)
+        Notice::new(NoticeCode::SkippedForTools, &placed.path, message).with_remedy(remedy)
     })
 }
 
