@@ -157,6 +157,20 @@ fn released_settings_keep_their_names_and_defaults() -> anyhow::Result<()> {
     released::check("settings", lines)
 }
 
+/// The reference pages are generated from the tables of codes.
+#[test]
+fn released_codes_of_errors_warnings_and_findings_are_kept() -> anyhow::Result<()> {
+    let reference = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference");
+    let mut lines = Vec::new();
+    for page in ["error-codes", "findings", "warnings"] {
+        let text = fs::read_to_string(reference.join(format!("{page}.md")))?;
+        let cells = text.lines().filter_map(|row| row.split('|').nth(1));
+        let codes = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2));
+        lines.extend(codes.map(|code| format!("{page} {code}")));
+    }
+    released::check("codes", lines)
+}
+
 /// Program, released name, standard name, and a value that is not the default.
 const RENAMED_SETTINGS: &[[&str; 4]] = &[
     ["edge", "kafka-keep", "kafka-config-grace-period", "7m"],
