@@ -13,7 +13,7 @@ use tokio_rustls::TlsConnector;
 
 use super::{
     TargetOptions, UpstreamError, UpstreamTarget, UpstreamVersion, proxy::tunnel,
-    resolve::Resolver, tls::explain_untrusted,
+    resolve::Resolver, tls_errors,
 };
 use crate::io::Io;
 
@@ -98,7 +98,7 @@ async fn connect_untimed(
     let stream = connector
         .connect(tls.server_name.clone(), stream)
         .await
-        .map_err(|error| UpstreamError::Tls(explain_untrusted(error)))?;
+        .map_err(|error| UpstreamError::Tls(tls_errors::explain(error)))?;
     let is_http2 = stream.get_ref().1.alpn_protocol() == Some(b"h2");
     let io = Io::Tls(Box::new(tokio_rustls::TlsStream::Client(stream)));
     Ok(Connected { io, is_http2 })

@@ -22,6 +22,7 @@ mod reuse;
 mod stores;
 mod target;
 mod tls;
+mod tls_errors;
 mod uri;
 #[cfg(test)]
 mod uri_tests;

@@ -266,19 +266,7 @@ impl ServerCertVerifier for CustomVerifier {
     }
 }
 
-/// Adds the remedy to a handshake's error if no trusted authority has issued the certificate.
-pub(super) fn explain_untrusted(error: std::io::Error) -> std::io::Error {
-    let unknown_issuer = rustls::Error::from(CertificateError::UnknownIssuer);
-    let cause = error.get_ref().and_then(|cause| cause.downcast_ref());
-    // A self-signed certificate of OpenSSL fails as an authority, before its issuer is looked up.
-    if cause.is_some_and(|cause| *cause == unknown_issuer || is_authority(cause)) {
-        let message = "its certificate is self-signed or from an unknown authority; add that to `ssl.trustStore`";
-        return std::io::Error::new(error.kind(), message);
-    }
-    error
-}
-
-fn is_authority(error: &rustls::Error) -> bool {
+pub(super) fn is_authority(error: &rustls::Error) -> bool {
     let rustls::Error::InvalidCertificate(CertificateError::Other(cause)) = error else {
         return false;
     };
