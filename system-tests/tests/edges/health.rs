@@ -200,6 +200,8 @@ fn every_node_names_each_broken_api_with_its_region_and_cause() -> anyhow::Resul
         })?;
     }
     check_other_readers(&system, relay.of("technical")?)?;
+    let doctor = system.run(&["doctor"])?.stderr;
+    assert!(doctor.contains("APIs that are down"), "{doctor}");
 
     system.restart(&lost)?;
     admin.apply(&with_steps("rejected", &mock("fixed")), "--deploy")?;

@@ -10,7 +10,7 @@ use tidegate_proto::admin::v1::{
 
 use super::service;
 use crate::{
-    args::{Format, Global},
+    args::{Format, Global, Reads},
     commands::{
         client::{MESSAGE_BYTES_MAX, PAGE_SIZE, all_pages},
         routing,
@@ -102,14 +102,7 @@ pub(crate) async fn with_health(global: &Global, rows: Vec<Value>) -> Vec<Value>
     if rows.is_empty() {
         return rows;
     }
-    let listed = tokio::time::timeout(LIST_TIMEOUT, list(global, &[])).await;
-    let listed = listed.unwrap_or_else(|_| Err(Failure::failed("edges have not reported in time")));
-    let listed = listed.unwrap_or_else(|failure| {
-        output::note(&format!(
-            "warning: the health of APIs is unknown: {failure}"
-        ));
-        Vec::new()
-    });
+    let listed = list_or_warn(global).await;
     let by_id: HashMap<_, _> = listed
         .iter()
         .map(|api| (api.api_id.as_str(), api))
@@ -123,6 +116,36 @@ pub(crate) async fn with_health(global: &Global, rows: Vec<Value>) -> Vec<Value>
         output::merge(row, json!({"health": health}))
     };
     rows.into_iter().map(add).collect()
+}
+
+/// Warns if APIs of the environment are down or degraded, which the checks of the cluster do not cover.
+pub(crate) async fn warn_of_unhealthy(global: &Global) {
+    let local = Global {
+        reads: Reads::LocalIfCutOff,
+        ..global.clone()
+    };
+    let apis = list_or_warn(&local).await;
+    let is_unhealthy = |api: &&ApiHealth| matches!(api.health(), Health::Down | Health::Degraded);
+    let unhealthy = apis.iter().filter(is_unhealthy).count();
+    if unhealthy > 0 {
+        output::note(&format!(
+            "warning: APIs that are down or degraded: {unhealthy} of {}; for the causes, run tidegate status{}",
+            apis.len(),
+            global.environment_flag()
+        ));
+    }
+}
+
+/// Returns the health of all APIs, or none with a warning if the node cannot tell in time.
+async fn list_or_warn(global: &Global) -> Vec<ApiHealth> {
+    let listed = tokio::time::timeout(LIST_TIMEOUT, list(global, &[])).await;
+    let listed = listed.unwrap_or_else(|_| Err(Failure::failed("edges have not reported in time")));
+    listed.unwrap_or_else(|failure| {
+        output::note(&format!(
+            "warning: the health of APIs is unknown: {failure}"
+        ));
+        Vec::new()
+    })
 }
 
 pub(crate) async fn list(global: &Global, ids: &[String]) -> Result<Vec<ApiHealth>, Failure> {

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
-    commands::{files::programs, tokens::setup_job},
+    commands::{apis, files::programs, tokens::setup_job},
     connection,
     failure::Failure,
     output,
@@ -219,6 +219,7 @@ async fn doctor(global: &Global, cluster: &mut Client) -> Result<(), Failure> {
         for text in formatting::diagnosis_texts(&diagnosis) {
             output::line(&text)?;
         }
+        apis::status::warn_of_unhealthy(global).await;
     }
     let is_error = |severity| severity == Severity::Error;
     let errors = diagnosis.findings.iter().map(|finding| finding.severity());

@@ -95,15 +95,25 @@ pub(super) fn diagnosis(diagnosis: &pb::Diagnosis) -> Value {
     json!({ "checks": diagnosis.checks, "findings": findings, "advice": advice })
 }
 
-/// Returns one text for each finding, and then for each piece of advice. What is no error is a warning.
+/// Returns the advice under its heading, and then the findings with a summary, so that faults stay in view.
 pub(super) fn diagnosis_texts(diagnosis: &pb::Diagnosis) -> Vec<String> {
-    if diagnosis.findings.is_empty() && diagnosis.advice.is_empty() {
-        return vec![format!("{} checks, no problems found", diagnosis.checks)];
+    let mut texts = Vec::new();
+    if !diagnosis.advice.is_empty() {
+        texts.push("Before production:".to_owned());
+        texts.extend(diagnosis.advice.iter().map(finding_text));
+        texts.push("\nHealth of the cluster:".to_owned());
     }
-    let all = diagnosis.findings.iter().chain(&diagnosis.advice);
-    all.map(finding_text).collect()
+    texts.extend(diagnosis.findings.iter().map(finding_text));
+    let found = match diagnosis.findings.len() {
+        0 => "no problems".to_owned(),
+        1 => "1 problem".to_owned(),
+        count => format!("{count} problems"),
+    };
+    texts.push(format!("{} checks, {found} found", diagnosis.checks));
+    texts
 }
 
+/// What is no error is a warning.
 fn finding_text(finding: &pb::Finding) -> String {
     let is_error = finding.severity() == pb::finding::Severity::Error;
     let label = if is_error { "error" } else { "warning" };
@@ -167,8 +177,15 @@ mod tests {
             checks: 4,
         };
         let texts = diagnosis_texts(&found);
-        let labels = texts.iter().filter_map(|text| text.split(' ').next());
-        assert!(labels.eq(["error", "warning", "warning", "warning"]));
+        let starts: Vec<_> = texts
+            .iter()
+            .filter_map(|text| text.split_whitespace().next())
+            .collect();
+        assert_eq!(
+            starts.join(" "),
+            "Before warning Health error warning warning 4"
+        );
+        assert_eq!(texts[6], "4 checks, 3 problems found");
         assert_eq!(diagnosis(&found)["findings"][2]["severity"], "notice");
     }
 

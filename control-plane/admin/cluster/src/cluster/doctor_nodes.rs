@@ -42,7 +42,7 @@ pub(super) fn quorum(context: &CheckContext<'_>, found: &mut Vec<Finding>) -> Ch
      was down during a CA rotation, stop it and give it a copy of another node's \
      cluster.key";
     let message = format!(
-        "{alive} of {voters} voters are reachable, {needed} are needed; {dead} is unreachable"
+        "{alive} of {voters} voters are reachable, {needed} are needed; unreachable: {dead}"
     );
     if alive < needed {
         found.push(finding(
@@ -142,7 +142,7 @@ pub(super) fn members(context: &CheckContext<'_>, found: &mut Vec<Finding>) -> C
     let is_unreachable = |member: &&Member| member.role != "voter" && !member.reachable;
     let learners = ids(context.status.members.iter().filter(is_unreachable));
     if !learners.is_empty() {
-        let message = format!("{learners} is unreachable");
+        let message = format!("unreachable: {learners}");
         let remedy = "start it, or remove it: tidegate cluster remove NODE";
         found.push(finding(
             Severity::Warning,

@@ -168,7 +168,7 @@ codes! {
         TechnicalPortExposed = "TECHNICAL_PORT_EXPOSED": "The unauthenticated technical port listens on all addresses, or on a public one."
             => "Set `technical` to a private address, unless a firewall or a network policy protects it.",
         StoreFilesUnrestricted = "STORE_FILES_UNRESTRICTED": "Definitions can use any key file of an edge."
-            => "Set `store-dirs`.",
+            => "Set `store-dirs` on the edges.",
         TokenFilesUnrestricted = "TOKEN_FILES_UNRESTRICTED": "Definitions can send a token file of an edge to any server."
             => "Set `discovery-token-urls`, if only to an empty list.",
         SecretsUnrestricted = "SECRETS_UNRESTRICTED": "Every API can read all secrets of a provider."
