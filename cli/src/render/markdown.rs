@@ -40,20 +40,30 @@ pub(crate) fn comment(title: &str, parts: impl IntoIterator<Item = String>) -> S
     }
 }
 
-/// Makes a code span of each word that could be markup. Backslashes would not prevent mentions and automatic links.
+/// Makes a code span of each word that could be markup, and keeps those of the text. Backslashes would not prevent mentions and automatic links.
 fn inline(text: &str) -> String {
     let is_plain = |letter: char| letter.is_alphanumeric() || "-,'\"%()".contains(letter);
     let quote = |word: &str| {
         let (core, end) = word.split_at(word.trim_end_matches(['.', ',', ':', ';']).len());
-        if core.chars().all(is_plain) {
+        let code = core
+            .strip_prefix('`')
+            .and_then(|rest| rest.strip_suffix('`'));
+        let is_span = code.is_some_and(|code| !code.is_empty() && !code.contains('`'));
+        if is_span || core.chars().all(is_plain) {
             return word.to_owned();
         }
         let fence = backticks(core, 1);
         let space = if fence.len() > 1 { " " } else { "" };
         format!("{fence}{space}{core}{space}{fence}{end}")
     };
+    let mut is_in_span = false;
+    let ends_word = |letter: char| {
+        is_in_span ^= letter == '`';
+        letter.is_whitespace() && !is_in_span
+    };
     printable(text)
-        .split_whitespace()
+        .split(ends_word)
+        .filter(|word| !word.is_empty())
         .map(quote)
         .collect::<Vec<_>>()
         .join(" ")
@@ -76,6 +86,8 @@ mod tests {
             ("@team #1 www.a.test.", "`@team` `#1` `www.a.test`."),
             ("<b>\n# [a](b)", "`<b>` `#` `[a](b)`"),
             ("`*a*", "`` `*a* ``"),
+            ("Write `{#a != null}`.", "Write `{#a != null}`."),
+            ("`a`@team `b", "`` `a`@team `` `` `b ``"),
         ] {
             assert_eq!(inline(text), expected);
         }

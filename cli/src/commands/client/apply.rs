@@ -145,30 +145,23 @@ pub(crate) fn print_after(
         }
         Format::Table | Format::Wide => {
             for result in &response.results {
-                let has = |code: NoticeCode| {
-                    result
-                        .notices
-                        .iter()
-                        .any(|notice| notice.code == code.as_str())
-                };
                 // Such a result has no document, and exists only for its warning.
-                let is_left_over = has(NoticeCode::SubscriptionNotPruned);
-                if !is_left_over {
+                let code = NoticeCode::SubscriptionNotPruned.as_str();
+                if result.notices.iter().all(|notice| notice.code != code) {
                     output::line(&sentence(result, dry_run))?;
                 }
-                let keeps_access = is_left_over || has(NoticeCode::PlanKeptOpen);
-                warn(result, if keeps_access { "warning: " } else { "  " });
+                warn(result);
             }
             Ok(())
         }
     }
 }
 
-pub(crate) fn warn(result: &ApplyResult, prefix: &str) {
+pub(crate) fn warn(result: &ApplyResult) {
     for notice in &result.notices {
         let prefix = match notice.line {
-            0 => prefix.to_owned(),
-            line => format!("{prefix}{}: ", notices::location(&result.source, line)),
+            0 => "warning: ".to_owned(),
+            line => format!("{}: warning: ", notices::location(&result.source, line)),
         };
         output::note(&notices::text(&prefix, notice));
     }

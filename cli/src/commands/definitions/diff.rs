@@ -128,7 +128,7 @@ impl Comparison {
             output::one(global.output, &values.collect())?;
         } else {
             for result in results {
-                apply::warn(result, "warning: ");
+                apply::warn(result);
             }
             if !self.differs() {
                 output::line("no differences")?;

@@ -161,14 +161,14 @@ fn check_rejections(progress: &DeploymentProgress, number: u64) -> Result<(), Fa
         .filter(|edge| !(edge.absent && is_active))
         .filter_map(|edge| Some((edge, edge.refusal.as_ref()?)))
         .map(|(edge, rejection)| {
-            let separator = if rejection.path.is_empty() {
-                ""
+            let place = if rejection.message.starts_with(&rejection.path) {
+                String::new()
             } else {
-                " at "
+                format!(" at {}", rejection.path)
             };
             format!(
-                "\n  {}: {}{separator}{}: {}",
-                edge.edge_id, rejection.code, rejection.path, rejection.message
+                "\n  {}: {}{place}: {}",
+                edge.edge_id, rejection.code, rejection.message
             )
         })
         .collect();
