@@ -32,6 +32,7 @@ use super::{
     rollouts::RolloutCommand,
     score::{self, RulesetCommand, ScoreArgs},
     test::TestArgs,
+    tips,
     users::{LoginArgs, UserCommand},
 };
 use crate::commands::{client::Kind, kinds};
@@ -62,26 +63,26 @@ impl Cli {
 
     fn from_arguments(mut arguments: Vec<OsString>) -> Result<Self, clap::Error> {
         let score_at = arguments.iter().position(|argument| argument == "score");
-        let score_at = score_at.filter(|&at| {
-            Self::command()
-                .ignore_errors(true)
-                .try_get_matches_from(&arguments[..=at])
-                .is_ok_and(|start| start.subcommand_name() == Some("score"))
-        });
+        let score_at = score_at.filter(|&at| Self::command_in(&arguments[..=at]) == "score");
         if let Some(at) = score_at {
             let own = score::with_output_files(arguments.split_off(at));
             arguments.extend(own);
         }
         let program = global::hide_in_subcommands(groups::with_groups(Self::command()));
-        let mut matches = program.try_get_matches_from(arguments);
-        if score_at.is_some() {
-            matches = matches.map_err(score::with_file_tip);
-        }
-        let matches = matches?;
+        let matches = program
+            .try_get_matches_from(&arguments)
+            .map_err(|error| tips::add(error, &Self::command_in(&arguments)))?;
         let mut cli =
             Self::from_arg_matches(&matches).map_err(|error| error.format(&mut Self::command()))?;
         cli.global.record_sources(&matches);
         Ok(cli)
+    }
+
+    /// Returns the name of the top-level command, also if its arguments are invalid. It is empty without one.
+    fn command_in(arguments: &[OsString]) -> String {
+        let program = Self::command().ignore_errors(true);
+        let matches = program.try_get_matches_from(arguments).unwrap_or_default();
+        matches.subcommand_name().unwrap_or_default().to_owned()
     }
 }
 
@@ -159,11 +160,14 @@ pub(crate) enum Command {
     #[command(after_help = examples::EDIT)]
     Edit(EditArgs),
     /// List resources of a kind, or show one
-    #[command(after_help = examples::GET)]
+    #[command(alias = "list", after_help = examples::GET)]
     Get(GetArgs),
     /// List APIs, as `get apis` does
-    #[command(subcommand, alias = "apis")]
-    Api(ApiCommand),
+    #[command(alias = "apis")]
+    Api {
+        #[command(subcommand)]
+        command: Option<ApiCommand>,
+    },
     /// Show details of a resource
     #[command(after_help = examples::DESCRIBE)]
     Describe {
@@ -432,8 +436,21 @@ mod tests {
     }
 
     #[test]
+    fn natural_guesses_get_the_working_spelling() {
+        for (words, tip) in [
+            ("deploy -f api.yaml", "apply -f FILE --deploy"),
+            ("import -f api.yaml", "import FILE`"),
+            ("-e a apis get Orders", "get api NAME"),
+        ] {
+            assert!(printed(words).contains(tip), "{}", printed(words));
+        }
+    }
+
+    #[test]
     fn commands_accept_kind_aliases() {
         for words in [
+            "apis",
+            "list apis",
             "apis list",
             "apps list",
             "subs list --env DEV",

@@ -25,6 +25,7 @@ mod roles;
 mod rollouts;
 mod score;
 mod test;
+mod tips;
 mod users;
 mod webhooks;
 

@@ -9,7 +9,7 @@ use crate::timestamp;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ApiCommand {
-    /// List APIs
+    /// List APIs (the default)
     List,
 }
 

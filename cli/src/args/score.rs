@@ -2,10 +2,7 @@
 
 use std::{ffi::OsString, path::PathBuf};
 
-use clap::{
-    Args, Subcommand, ValueEnum,
-    error::{ContextKind, ContextValue},
-};
+use clap::{Args, Subcommand, ValueEnum};
 
 use super::Format;
 
@@ -127,19 +124,6 @@ pub(super) fn with_output_files(arguments: Vec<OsString>) -> Vec<OsString> {
         rewritten.extend(value.map(|value| OsString::from_iter([format.into(), value])));
     }
     rewritten
-}
-
-/// Explains an invalid `-f`, which is the format as in Spectral, but names a file in other commands.
-pub(super) fn with_file_tip(mut error: clap::Error) -> clap::Error {
-    let argument = error.get(ContextKind::InvalidArg).map(ToString::to_string);
-    if argument.is_some_and(|argument| argument.starts_with("--format ")) {
-        let tip = "-f is the format; to score a file, run `tidegate score FILE`";
-        error.insert(
-            ContextKind::Suggested,
-            ContextValue::StyledStrs(vec![tip.into()]),
-        );
-    }
-    error
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]

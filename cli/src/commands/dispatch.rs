@@ -34,7 +34,7 @@ pub(crate) async fn run(mut cli: Cli) -> Result<(), Failure> {
         Command::Status { .. }
             | Command::Logs(_)
             | Command::Get(_)
-            | Command::Api(ApiCommand::List)
+            | Command::Api { .. }
             | Command::Edges { command: None }
     ) {
         cli.global.reads = Reads::LocalIfCutOff;
@@ -83,7 +83,9 @@ async fn dispatch(global: &Global, command: Command) -> Result<(), Failure> {
         Command::Export(args) => export::run(global, args).await,
         Command::Edit(args) => edit::run(global, args).await,
         Command::Get(args) => get(global, args).await,
-        Command::Api(ApiCommand::List) => resources::get(global, &apis::KIND, None).await,
+        Command::Api {
+            command: None | Some(ApiCommand::List),
+        } => resources::get(global, &apis::KIND, None).await,
         Command::Describe { kind, name } => resources::describe(global, kind, name).await,
         Command::Delete(args) => delete::run(global, args).await,
         Command::Watch { kind, after } => watch::run(global, kind.as_deref(), after).await,

@@ -190,6 +190,7 @@ fn settings_of_policies_are_explained_without_a_cluster() -> anyhow::Result<()> 
         all.contains("rate-limit") && all.contains("plan security"),
         "{all}"
     );
+    assert!(explain(&["cors"])?.contains("allowOrigin"));
     let one = explain(&["rate-limit"])?;
     assert!(
         one.contains("rate.periodTimeUnit") && one.contains("SECONDS | MINUTES"),

@@ -53,16 +53,14 @@ pub(crate) fn run(format: Format, name: Option<&str>) -> Result<(), Failure> {
         Some(schema) => Subject::Plugin(schema, rest.to_owned()),
         None if schema::find(kind).is_ok() => schema::resolve(name)?,
         None if kind == "spec" => schema::resolve(&name.replacen(kind, "api", 1))?,
-        None => {
+        None => schema::resolve(&format!("api.{name}")).map_err(|_no_field| {
             let hint = match tidegate_check::edition::equivalent_of(name) {
                 Some(equivalent) => format!("did you mean {equivalent}?"),
                 None => "`tidegate explain` lists them, and a field is written as api.listeners"
                     .to_owned(),
             };
-            return Err(Failure::failed(format!(
-                "no policy or plan security {name:?}: {hint}"
-            )));
-        }
+            Failure::failed(format!("no policy or plan security {name:?}: {hint}"))
+        })?,
     };
     let (summary, rows) = match subject {
         Subject::Plugin(schema, _) if matches!(format, Format::Json | Format::Yaml) => {
