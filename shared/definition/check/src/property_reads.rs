@@ -31,18 +31,21 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
         .flat_map(|(path, part)| property_reads(part, &path));
     let missing = reads.filter(|(key, _)| keys().all(|own| own != key.as_str()));
     for (key, path) in missing.take(VIOLATIONS_MAX) {
-        if notices
-            .iter()
-            .any(|one| one.code == NoticeCode::RejectedByEdges && one.path == path)
-        {
-            continue;
-        }
         let hint = nearest(&key, keys()).map(|near| format!("; did you mean {near:?}?"));
         let message = format!(
             "the API has no property {key:?}{}",
             hint.unwrap_or_default()
         );
-        notices.push(Notice::new(NoticeCode::MissingProperty, path, message));
+        let is_effect =
+            |one: &&mut Notice| one.code == NoticeCode::RejectedByEdges && one.path == path;
+        if let Some(effect) = notices.iter_mut().find(is_effect) {
+            effect.message = format!("edges cannot use this value, because {message}");
+            NoticeCode::MissingProperty
+                .remedy()
+                .clone_into(&mut effect.remedy);
+        } else {
+            notices.push(Notice::new(NoticeCode::MissingProperty, path, message));
+        }
     }
 }
 

@@ -106,6 +106,7 @@ impl ParsedFile {
         let ambiguous: Vec<_> = lines
             .notices()
             .iter()
+            .filter(|notice| notice.code.is_error_in_v2())
             .map(|notice| Violation::with_reason(notice.path.as_str(), &notice.message, expected))
             .collect();
         let read = if ambiguous.is_empty() {

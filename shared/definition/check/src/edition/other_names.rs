@@ -16,6 +16,7 @@ const JOBS: &[(&[&str], &str)] = &[
     (&["redirect"], "the policy `http-redirect`"),
     (&["retries", "retry"], "the policy `retry`"),
     (&["rewrite"], "the policy `dynamic-routing`"),
+    (&["timeout"], "`target: {url: URL, timeout: 60s}`"),
 ];
 
 /// Returns what does the job that `name` stands for in other gateways.

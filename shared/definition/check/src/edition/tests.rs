@@ -231,7 +231,7 @@ fn reports_all_mistakes_where_they_are_written() {
 #[test]
 fn a_setting_in_the_wrong_place_points_to_its_short_form() {
     for (fields, position, part) in [
-        ("timeout: 60s", "4: timeout", "`timeout` inside `target`"),
+        ("timeout: 60s", "4: timeout", "`target: {url: URL, timeout"),
         (
             "flows: [{timeout: 60s}]",
             "4: flows[0].timeout",
@@ -433,6 +433,23 @@ fn only_v2_rejects_an_ambiguous_number() {
     );
     let (violation, line) = file("v2").violations.remove(0);
     assert_eq!((violation.path.as_str(), line), ("description", 4));
+}
+
+#[test]
+fn an_expression_that_yaml_reads_as_a_comment_gets_a_warning() {
+    for (value, warnings) in [
+        ("#request.id", 1),
+        ("#properties['a']", 1),
+        ("#todo", 0),
+        ("# see a.b", 0),
+        ("#request.id\n    text", 0),
+    ] {
+        let text = format!(
+            "apiVersion: tidegate/v2\nkind: Group\nmetadata: {{name: a}}\nspec:\n  description: {value}\n"
+        );
+        let file = parse_file("a", text.as_bytes());
+        assert_eq!(file.documents[0].1.notices().len(), warnings, "{value}");
+    }
 }
 
 const CONSENT: &str = "listeners: [{allow: [{cluster: eu, namespaces: [shop]}]}], plans: [{name: p, security: api-key, quota: 9/day}]";

@@ -145,6 +145,8 @@ fn a_syntax_error_names_its_likely_cause() {
             "as in \"{#request.id}\")",
         ),
         ("a: b: c\n", "with a colon in quotes)"),
+        ("a: *\n", "with * in quotes)"),
+        ("a: [b, *.test]\n", "with * in quotes)"),
         ("a: b\n  c: d\n", "indentation of this line)"),
         ("a:\n  b: c\n d: e\n", "indentation of this line)"),
         ("a:\n  - b: c\n   d: e\n", "indentation of this line)"),

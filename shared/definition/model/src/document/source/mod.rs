@@ -1,5 +1,6 @@
 //! Parses bytes into JSON values, with hard limits and a position for every error.
 
+mod commented_expression;
 mod error;
 mod json;
 mod limits;

@@ -73,6 +73,8 @@ fn likely_cause(text: &str, error: &SourceError) -> Option<&'static str> {
     let is_about = |start: &str| error.found.starts_with(start);
     if is_about("comments must be separated") && before.ends_with('{') {
         Some("put an expression in quotes, as in \"{#request.id}\"")
+    } else if error.found.contains("anchor") && line[before.len()..].starts_with('*') {
+        Some("put a value that begins with * in quotes")
     } else if is_about("mapping values are not allowed") && before.contains(": ") {
         Some("put a value with a colon in quotes")
     } else if is_about("mapping values are not allowed") {

@@ -1,13 +1,13 @@
 //! Builds values from YAML parser events. Each value is charged to the budget before it is built,
 //! which bounds aliases and nesting.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use saphyr_parser::{Event, Parser, ScalarStyle, Span, StrInput, Tag};
 use serde_json::{Map, Value};
 
 use super::{
-    DEPTH_MAX, SourceOptions,
+    DEPTH_MAX, SourceOptions, commented_expression,
     error::{Error, Location, SourceError},
     limits::Budget,
     line_index::LineIndex,
@@ -25,7 +25,7 @@ const MERGE_KEY: &str = "<<";
 
 /// Reads every document of a stream; empty ones are left out.
 pub(super) fn parse(text: &str, options: SourceOptions) -> Result<Vec<Located>, Error> {
-    let mut loader = Loader::new(Budget::new(text.len()), options);
+    let mut loader = Loader::new(text, options);
     let mut parser = Parser::new_from_str(text);
     while let Some((event, span)) = next(&mut parser).map_err(Error::Syntax)? {
         loader
@@ -94,21 +94,26 @@ struct Loader {
     first_line: Option<usize>,
     index: LineIndex,
     split_number: SplitNumber,
+    commented_expressions: HashSet<usize>,
+    /// The line of the last key.
+    key_line: usize,
     notices: Vec<Notice>,
 }
 
 impl Loader {
-    fn new(budget: Budget, options: SourceOptions) -> Self {
+    fn new(text: &str, options: SourceOptions) -> Self {
         Self {
             documents: Vec::new(),
             open: Vec::new(),
             anchors: HashMap::new(),
-            budget,
+            budget: Budget::new(text.len()),
             options,
             root: None,
             first_line: None,
             index: LineIndex::default(),
             split_number: SplitNumber::Absent,
+            commented_expressions: commented_expression::lines(text),
+            key_line: 0,
             notices: Vec::new(),
         }
     }
@@ -179,15 +184,18 @@ impl Loader {
             && let Some(name) = fields.keys().next_back()
         {
             let path = field_path(path, name);
-            self.warn(&path, "the number ends at its comma");
+            self.warn_of_number(&path, "the number ends at its comma");
         }
     }
 
     /// The message does not quote the number, which may be a secret.
-    fn warn(&mut self, path: &str, message: &str) {
+    fn warn_of_number(&mut self, path: &str, message: &str) {
+        self.warn(Notice::new(NoticeCode::AmbiguousNumber, path, message));
+    }
+
+    fn warn(&mut self, notice: Notice) {
         if self.notices.len() < NOTICES_MAX {
-            self.notices
-                .push(Notice::new(NoticeCode::AmbiguousNumber, path, message));
+            self.notices.push(notice);
         }
     }
 
@@ -301,9 +309,17 @@ impl Loader {
                     .scalar(text, path)
                     .map_err(|expected| SourceError::new(location, text, expected))?;
                 if value.is_number() && !value.is_f64() && has_prefix(text) {
-                    self.warn(
+                    self.warn_of_number(
                         path,
                         "the number loses its leading zeros, plus sign or base",
+                    );
+                }
+                if text.is_empty() && self.commented_expressions.remove(&self.key_line) {
+                    let message = "the value is empty, because # begins a comment";
+                    let remedy =
+                        "Write an expression in quotes and braces, as in \"{#request.id}\".";
+                    self.warn(
+                        Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy),
                     );
                 }
                 Ok(value)
@@ -324,6 +340,7 @@ impl Loader {
         {
             *has_merge = true;
         }
+        self.key_line = location.line;
         self.budget.charge(0, text.len(), location)?;
         Ok(Value::from(text))
     }
