@@ -211,6 +211,20 @@ fn a_cache_keeps_the_targets_of_flows_apart() {
 }
 
 #[test]
+fn a_flow_chooses_an_endpoint_group_by_its_name() {
+    let (main, reports) = (Upstream::echo("main"), Upstream::echo("reports"));
+    let group = |name: &str, upstream: &Upstream| json!({"name": name, "endpoints": [{"name": format!("{name}-1"), "configuration": {"target": upstream.url()}}]});
+    let edge = Edge::serving(vec![short(&json!({
+        "endpointGroups": [group("main", &main), group("reports", &reports)],
+        "flows": [{"selectors": [{"path": "/reports"}], "endpointGroup": "reports"}],
+    }))]);
+    for (path, name) in [("/reports/1", "reports"), ("/orders", "main")] {
+        let response = get(edge.address, path, &[]);
+        assert_eq!(response.header("x-upstream"), Some(name));
+    }
+}
+
+#[test]
 fn a_flow_that_denies_also_denies_head_and_other_letter_case() {
     let upstream = Upstream::echo("a");
     let deny = json!({"policy": "ip-filtering", "configuration": {"whitelistIps": ["192.0.2.1"]}});
