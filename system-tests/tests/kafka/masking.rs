@@ -34,6 +34,7 @@ fn each_plan_reads_what_the_guide_shows_in_every_format() -> anyhow::Result<()> 
         &kafka.bootstrap(Listener::Plaintext),
     )?;
     let api = substitute(&api, "https://registry.internal:8081", &url)?;
+    let api = substitute(&api, "topics: [payments]", "topics: ['masking*']")?;
     gateway.system.deploy("payments.yaml", &api)?;
     let (whole, masked) = (shown("Billing")?, shown("Analytics")?);
     let mut settings = json!({
