@@ -5,7 +5,7 @@
 //! - [`world`]: one run of one scenario.
 //! - [`cluster`]: nodes and edges as processes, each on its own host; [`network`]: the links
 //!   between them.
-//! - [`process`] and [`interposer`]: process, disk and clock faults.
+//! - [`process`] and `interposer`: process, disk and clock faults.
 //! - [`workload`]: client load and its invariants.
 //! - [`report`] and [`timeline`]: results and event log.
 //! - [`sandbox`]: the namespaces that isolate a run from the machine.
