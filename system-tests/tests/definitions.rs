@@ -1,13 +1,13 @@
 //! API definitions that several suites use.
 
-use std::{env, net::SocketAddr, sync::LazyLock};
+use std::{net::SocketAddr, path::Path, sync::LazyLock};
 
 /// The `tidegate` binary under test; the others are in the same directory.
 pub(crate) static TIDEGATE: LazyLock<String> = LazyLock::new(|| {
-    // Cargo puts tests into `deps`, which is beside the programs.
-    let mut deps = env::current_exe().unwrap_or_default();
-    assert!(deps.pop(), "cannot find the path of the test program");
-    deps.with_file_name("tidegate").display().to_string()
+    let program = Path::new(env!("CARGO_BIN_EXE_tidegate-system-tests")).with_file_name("tidegate");
+    let path = program.display().to_string();
+    assert!(program.is_file(), "{path} is missing: run `make build`");
+    path
 });
 
 /// Returns the stored fields of `get apis`. Health depends on the edges.
