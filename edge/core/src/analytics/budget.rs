@@ -65,7 +65,7 @@ fn spend(spent_until_us: &AtomicU64, now_us: u64, cost_us: u64, ahead_max: u64) 
         ahead if ahead > 2 * (BURST_US + RESERVE_US) => Some(now_us + ahead_max),
         _ => None,
     };
-    spent_until_us.fetch_update(Relaxed, Relaxed, spend).is_ok()
+    spent_until_us.try_update(Relaxed, Relaxed, spend).is_ok()
 }
 
 #[cfg(test)]

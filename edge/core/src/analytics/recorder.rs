@@ -213,7 +213,7 @@ impl Recorder {
         let is_sampled = self.0.collector.0.errors.take(now_ms(), None);
         let left_out = &self.0.shard.sampled_records;
         // It is 0 if a drain has already reported the record as left out.
-        let _ = left_out.fetch_update(Relaxed, Relaxed, |count| {
+        let _ = left_out.try_update(Relaxed, Relaxed, |count| {
             count.checked_sub(is_sampled.into())
         });
         is_sampled

@@ -104,7 +104,7 @@ impl ApiCounters {
         let renew =
             |last_ms: u64| (now_ms.abs_diff(last_ms) >= CONDITIONS_INTERVAL_MS).then_some(now_ms);
         self.conditions_reported_ms
-            .fetch_update(Relaxed, Relaxed, renew)
+            .try_update(Relaxed, Relaxed, renew)
             .is_ok()
     }
 

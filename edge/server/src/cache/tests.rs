@@ -49,7 +49,7 @@ impl FailingDisk {
 }
 
 fn spend(remaining: &AtomicUsize) -> io::Result<()> {
-    let spent = remaining.fetch_update(Ordering::SeqCst, Ordering::SeqCst, |remaining| {
+    let spent = remaining.try_update(Ordering::SeqCst, Ordering::SeqCst, |remaining| {
         remaining.checked_sub(1)
     });
     spent

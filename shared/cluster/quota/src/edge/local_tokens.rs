@@ -185,7 +185,7 @@ impl LocalTokens {
     /// Removes `removed` tokens if there are that many, and returns the rest.
     pub(super) fn remove(&self, removed: u64) -> Option<u64> {
         self.tokens
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, |word| {
+            .try_update(Ordering::AcqRel, Ordering::Acquire, |word| {
                 (removed <= count(word)).then(|| word - removed)
             })
             .ok()
@@ -202,7 +202,7 @@ impl LocalTokens {
         // The closure always returns a value.
         let _ = self
             .tokens
-            .fetch_update(Ordering::AcqRel, Ordering::Acquire, update);
+            .try_update(Ordering::AcqRel, Ordering::Acquire, update);
         removed
     }
 

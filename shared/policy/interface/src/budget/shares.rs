@@ -87,7 +87,7 @@ impl ApiShares {
         };
         total
             .used
-            .fetch_update(Relaxed, Relaxed, reserve)
+            .try_update(Relaxed, Relaxed, reserve)
             .map_err(|_used| resource)?;
         let mut permit = self.hold(resource, amount);
         permit.files = files;
