@@ -125,7 +125,7 @@ impl FaultControl {
         let journal = fs::read(journal)?;
         let number = |bytes: &[u8]| bytes.try_into().map(u64::from_ne_bytes);
         let mut lengths = HashMap::new();
-        for synced in journal.chunks_exact(SYNCED_BYTES) {
+        for synced in journal.as_chunks::<SYNCED_BYTES>().0 {
             let (file, length) = synced.split_at(SYNCED_BYTES / 2);
             lengths.insert(number(file)?, number(length)?);
         }

@@ -189,7 +189,7 @@ async fn set_up(world: &World) -> bool {
 
 /// Reaps exited processes and periodically compares states.
 async fn supervise(world: World) {
-    for round in 1_u64.. {
+    for round in 1..=u64::MAX {
         sleep(Duration::from_millis(100)).await;
         world.reap();
         if round % 10 == 0 {

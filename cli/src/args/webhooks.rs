@@ -68,7 +68,7 @@ fn rate(text: &str) -> Result<(u32, u64), &'static str> {
         let period = duration(period)
             .or_else(|_| duration(&format!("1{period}")))
             .ok()?;
-        Some((limit.parse().ok()?, period.as_secs())).filter(|_| period.subsec_nanos() == 0)
+        (period.subsec_nanos() == 0).then_some((limit.parse().ok()?, period.as_secs()))
     };
     parse().ok_or("expected a number and whole seconds or more, such as 10/s or 100/5m")
 }

@@ -465,15 +465,14 @@ fn call(script: &str, prefix: &str, batch: &[CountRequest]) -> redis::Cmd {
 }
 
 fn complete_batch(batch: &mut Vec<CountRequest>, values: &[u64]) {
-    for (queued, row) in batch.drain(..).zip(values.chunks_exact(4)) {
-        if let [is_allowed, count, left_ms, ends_ms] = *row {
-            // The client may have disconnected.
-            let _ = queued.reply.send(CountResult {
-                is_allowed: is_allowed == 1,
-                count,
-                left_ms,
-                ends_ms,
-            });
-        }
+    for (queued, row) in batch.drain(..).zip(values.as_chunks::<4>().0) {
+        let [is_allowed, count, left_ms, ends_ms] = *row;
+        // The client may have disconnected.
+        let _ = queued.reply.send(CountResult {
+            is_allowed: is_allowed == 1,
+            count,
+            left_ms,
+            ends_ms,
+        });
     }
 }

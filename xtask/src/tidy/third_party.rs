@@ -39,7 +39,8 @@ pub(super) fn check(
             violations.push(format!("{name} is banned by deny.toml"));
         }
         let licence = package.license.as_deref().unwrap_or("none");
-        let own = exceptions.chunks_exact(2).filter(|pair| pair[0] == name);
+        let (pairs, _) = exceptions.as_chunks::<2>();
+        let own = pairs.iter().filter(|pair| pair[0] == name);
         let allowed: Vec<_> = allowed
             .iter()
             .chain(own.map(|pair| &pair[1]))

@@ -74,7 +74,7 @@ impl std::fmt::Debug for ApiKeyHasher {
 pub fn parse_key_hash(text: &str) -> Option<KeyHash> {
     let digits: &[u8; 64] = text.as_bytes().try_into().ok()?;
     let mut hash = [0; 32];
-    for (byte, pair) in hash.iter_mut().zip(digits.chunks_exact(2)) {
+    for (byte, pair) in hash.iter_mut().zip(digits.as_chunks::<2>().0) {
         *byte = nibble(pair[0])? << 4 | nibble(pair[1])?;
     }
     Some(hash)

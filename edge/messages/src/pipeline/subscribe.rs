@@ -293,8 +293,7 @@ impl Source {
         };
         ledger.count_failed();
         let id = message.id.clone();
-        let original =
-            Some(message).filter(|_| self.keeps_originals && reason == DropReason::TooLarge);
+        let original = (self.keeps_originals && reason == DropReason::TooLarge).then_some(message);
         self.failed(error.into(), reason, (id, original), receipt)
     }
 

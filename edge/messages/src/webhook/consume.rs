@@ -163,7 +163,7 @@ impl MessageWorker {
                 let mut events = subscribe(self, &request, subscription, &mut exchange).await?;
                 // The first event comes when messages can flow.
                 events.next().await.transpose()?;
-                let exchange = Some(exchange).filter(|_| options.dead_letter_endpoint.is_some());
+                let exchange = options.dead_letter_endpoint.is_some().then_some(exchange);
                 Ok((
                     events,
                     Deliverer {

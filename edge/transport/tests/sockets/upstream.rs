@@ -50,7 +50,7 @@ async fn upstream<F: Future<Output = ()> + 'static>(
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::task::spawn_local(async move {
-        for number in 0.. {
+        for number in 0..=usize::MAX {
             let (stream, _) = listener.accept().await.unwrap();
             tokio::task::spawn_local(serve(number, stream));
         }

@@ -124,11 +124,7 @@ impl<'a> Attachments<'a> {
             .into_inner()
             .media
             .is_empty();
-        let name = file
-            .strip_prefix(&self.root)
-            .unwrap_or(&file)
-            .display()
-            .to_string();
+        let name = file.trim_prefix(&self.root).display().to_string();
         if is_new && self.is_dry_run {
             output::note(&format!("{name} uploaded (dry run)"));
         } else if is_new {
@@ -145,7 +141,7 @@ impl<'a> Attachments<'a> {
             })?;
             output::note(&format!("{name} uploaded"));
         }
-        let hash = Some(hash).filter(|_| !(is_new && self.is_dry_run));
+        let hash = (!(is_new && self.is_dry_run)).then_some(hash);
         self.hashes.insert(file, hash.clone());
         Ok(hash)
     }

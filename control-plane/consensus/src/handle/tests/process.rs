@@ -54,7 +54,7 @@ async fn lone_node(directory: &Path) -> Node {
 async fn child_that_writes_until_it_is_killed() {
     let directory = env::var(DIRECTORY).unwrap();
     let node = lone_node(Path::new(&directory)).await;
-    for number in 0.. {
+    for number in 0..=u32::MAX {
         write(&node, &format!("env-{number}")).await;
         #[expect(clippy::print_stderr, reason = "how the child reports to its parent")]
         {

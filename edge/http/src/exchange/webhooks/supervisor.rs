@@ -37,7 +37,7 @@ pub(in crate::exchange) async fn supervise(worker: Rc<HttpWorker>) {
             let has_same_platform = previous
                 .is_some_and(|previous| previous.shared.has_same_platform(&snapshot.shared));
             held = reconcile(&worker, &snapshot, held, has_same_platform);
-            previous = Some(snapshot).filter(|_| !held.is_empty());
+            previous = (!held.is_empty()).then_some(snapshot);
         }
         if worker
             .draining

@@ -198,7 +198,7 @@ fn sampling_leaves_counts_and_the_access_log_complete() {
         let edge = Edge::with(
             &configuration,
             settings(&received),
-            Some(log).filter(|_| rate > 0),
+            (rate > 0).then_some(log),
         );
         for path in ["/busy", "/silent"].repeat(100) {
             get(edge.address, path, &[]);

@@ -364,7 +364,7 @@ fn a_batch_with_a_data_key_for_each_record_is_decrypted_in_parts() {
             batch.push(record);
         }
     }
-    for part in batch.chunks_exact_mut(BATCH_KEYS_MAX) {
+    for part in batch.as_chunks_mut::<BATCH_KEYS_MAX>().0 {
         let mut batch_key = None;
         for record in part {
             record.batch_key = batch_key;
