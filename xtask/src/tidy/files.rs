@@ -73,7 +73,7 @@ fn check_one(path: &Path, text: &str) -> Vec<String> {
     }
     for part in path.components() {
         let name = part.as_os_str().to_string_lossy();
-        let stem = name.strip_suffix(".rs").unwrap_or(&name);
+        let stem = name.trim_suffix(".rs");
         if BANNED_NAMES.contains(&stem) {
             report(
                 1,

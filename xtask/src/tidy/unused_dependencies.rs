@@ -1,4 +1,4 @@
-//! Finds dependencies that are declared but not used.
+//! Finds dev-dependencies that are declared but not used. Cargo reports the other kinds itself.
 
 use std::{
     fs,
@@ -9,21 +9,14 @@ use anyhow::Context as _;
 
 use super::{features::HACK, metadata::Metadata};
 
-/// Checks that a member uses every workspace dependency, and that each member's sources name its
-/// own dependencies. `metadata` is the output of `cargo metadata` with the resolved graph.
+/// Checks that the sources of each of the `members` name its dev-dependencies.
 pub(super) fn check(
     root: &Path,
-    metadata: &Metadata,
+    members: &Metadata,
     sources: &[PathBuf],
 ) -> anyhow::Result<Vec<String>> {
     let mut problems = Vec::new();
-    let mut declared_by_members = Vec::new();
-    let graph = metadata.resolve.as_ref().context("no resolved graph")?;
-    let members = metadata
-        .packages
-        .iter()
-        .filter(|package| package.source.is_none());
-    for package in members.filter(|package| package.name != HACK) {
+    for package in &members.packages {
         let manifest = &package.manifest_path;
         let folder = Path::new(manifest).parent().context("no package folder")?;
         let mut code = String::new();
@@ -32,26 +25,12 @@ pub(super) fn check(
                 code.push_str(&fs::read_to_string(path)?);
             }
         }
-        let node = graph
-            .nodes
-            .iter()
-            .find(|node| node.id == package.id)
-            .context("a member is missing from the resolved graph")?;
-        let generates_code = folder.join("build.rs").exists();
-        let names = node.deps.iter().map(|import| import.name.as_str());
-        for name in names.filter(|name| name.replace('_', "-") != HACK) {
-            if !generates_code && !mentions(&code, name) {
+        for dependency in &package.dependencies {
+            let name = dependency.rename.as_ref().unwrap_or(&dependency.name);
+            let is_checked = dependency.kind.as_deref() == Some("dev") && name != HACK;
+            if is_checked && !mentions(&code, &name.replace('-', "_")) {
                 problems.push(format!("{manifest}: {name} is not used"));
             }
-        }
-        for dependency in &package.dependencies {
-            declared_by_members.push(dependency.name.as_str());
-            declared_by_members.extend(dependency.rename.as_deref());
-        }
-    }
-    for name in workspace_dependencies(&fs::read_to_string(root.join("Cargo.toml"))?) {
-        if !declared_by_members.contains(&name) {
-            problems.push(format!("Cargo.toml: no member uses {name}"));
         }
     }
     Ok(problems)
@@ -67,16 +46,6 @@ fn mentions(code: &str, name: &str) -> bool {
     })
 }
 
-fn workspace_dependencies(manifest: &str) -> impl Iterator<Item = &str> {
-    manifest
-        .lines()
-        .skip_while(|line| *line != "[workspace.dependencies]")
-        .skip(1)
-        .take_while(|line| !line.starts_with('['))
-        .filter(|line| !line.starts_with('#'))
-        .filter_map(|line| Some(line.split_once(" = ")?.0))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -87,11 +56,5 @@ mod tests {
         assert!(mentions("use http as web;", "http"));
         assert!(!mentions("use tower_http::cors; // http", "http"));
         assert!(!mentions("use http_body::Body;", "http"));
-    }
-
-    #[test]
-    fn reads_only_the_workspace_dependency_table() {
-        let manifest = "a = 1\n[workspace.dependencies]\n# b = 2\nc = \"1\"\n[profile]\nd = 4\n";
-        assert!(workspace_dependencies(manifest).eq(["c"]));
     }
 }
