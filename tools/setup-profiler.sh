@@ -8,7 +8,8 @@ if [ -x "$(rustc --print sysroot)/lib/rustlib/$host/bin/llvm-profdata" ] || comm
     exit 0
 fi
 install() {
-    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "llvm-$version" >/dev/null
+    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "llvm-$version"
 }
-# Without root, or if Debian does not have the LLVM version of a new compiler yet, rustup installs the tool.
-install || rustup component add llvm-tools
+# Without root, or if Debian does not have the LLVM version of a new compiler yet, rustup installs the tool. If neither can,
+# `cargo xtask release` says that it has built without a profile.
+{ install || rustup component add llvm-tools; } >/dev/null 2>&1 || true

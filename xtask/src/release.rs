@@ -1,14 +1,17 @@
 //! Release build with profile-guided optimisation. The edge is compiled twice, the second time with
-//! a profile of mixed traffic.
+//! a profile of mixed traffic. Without the tool that merges profiles, it is compiled once.
 
 use std::{
     env, fs,
+    io::{self, Write as _},
     path::{Path, PathBuf},
     process::Command,
     time::SystemTime,
 };
 
 use anyhow::{Context as _, ensure};
+
+const EDGE: &str = "tidegate-edge";
 
 /// What is built without a profile. The benchmarks generate the traffic.
 const OTHER_PACKAGES: [&str; 4] = [
@@ -29,9 +32,19 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     let target = env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
     let release = target.join("release");
     let compiler = Compiler::detect()?;
-    let profdata = compiler.profdata()?;
+    let mut build = cargo(root, &target);
     let packages = OTHER_PACKAGES.iter().flat_map(|name| ["--package", name]);
-    run_checked(cargo(root, &target).arg("--bins").args(packages))?;
+    build.arg("--bins").args(packages);
+    let Some(profdata) = compiler.profdata() else {
+        run_checked(build.args(["--package", EDGE]))?;
+        writeln!(
+            io::stderr(),
+            "built without profile-guided optimisation, which needs the llvm-profdata of LLVM {}: rustup component add llvm-tools",
+            compiler.llvm
+        )?;
+        return Ok(());
+    };
+    run_checked(&mut build)?;
 
     let folder = target.join("profile");
     let (raw, profile) = (folder.join("raw"), folder.join("edge.profdata"));
@@ -61,7 +74,7 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
 
     let use_profile = format!("-Cprofile-use={}", profile.display());
     let optimised = compiler.edge(root, &folder, &[&use_profile, GROUP_HOT_CODE])?;
-    let edge = release.join("tidegate-edge");
+    let edge = release.join(EDGE);
     // It may be a hard link to Cargo's copy of an edge without a profile, which must not be overwritten.
     if edge.exists() {
         fs::remove_file(&edge)?;
@@ -101,25 +114,13 @@ impl Compiler {
         })
     }
 
-    /// The program that merges profiles: of the toolchain or of the system.
-    fn profdata(&self) -> anyhow::Result<PathBuf> {
-        let own = self
-            .sysroot
-            .join("lib/rustlib")
-            .join(&self.host)
-            .join("bin/llvm-profdata");
-        if own.is_file() {
-            return Ok(own);
-        }
+    /// Returns the program that merges profiles, if the toolchain or the system has it.
+    fn profdata(&self) -> Option<PathBuf> {
+        let own = format!("lib/rustlib/{}/bin/llvm-profdata", self.host);
         let system = format!("llvm-profdata-{}", self.llvm);
-        let found = output(Command::new(&system).arg("--version"));
-        found.with_context(|| {
-            format!(
-                "install llvm-{}, or run: rustup component add llvm-tools",
-                self.llvm
-            )
-        })?;
-        Ok(system.into())
+        [self.sysroot.join(own), system.into()]
+            .into_iter()
+            .find(|program| output(Command::new(program).arg("--version")).is_ok())
     }
 
     /// Compiles the edge with extra flags and returns the binary's path. The explicit `--target`
@@ -127,15 +128,9 @@ impl Compiler {
     fn edge(&self, root: &Path, folder: &Path, flags: &[&str]) -> anyhow::Result<PathBuf> {
         let flags = format!("target.{}.rustflags={flags:?}", self.host);
         let mut build = cargo(root, folder);
-        build.args([
-            "--package",
-            "tidegate-edge",
-            "--bins",
-            "--target",
-            &self.host,
-        ]);
+        build.args(["--package", EDGE, "--bins", "--target", &self.host]);
         run_checked(build.args(["--config", &flags]))?;
-        Ok(folder.join(&self.host).join("release/tidegate-edge"))
+        Ok(folder.join(&self.host).join("release").join(EDGE))
     }
 }
 
