@@ -27,6 +27,8 @@ use clap::Parser as _;
 #[derive(Debug, clap::Parser)]
 #[command(name = "tidegate-benches")]
 struct Arguments {
+    #[command(flatten)]
+    programs: programs::Programs,
     #[command(subcommand)]
     subject: Subject,
 }
@@ -43,18 +45,18 @@ enum Subject {
     #[command(hide = true)]
     Relay { settings: std::path::PathBuf },
     /// Send mixed traffic, for profile-guided optimisation
-    Train(programs::Programs),
+    Train,
     /// Check that the memory of an edge levels off under mixed traffic
     Soak(mixed::soak::Arguments),
     /// Kafka gateway against direct broker access, a TCP relay and Kroxylicious
-    Kafka(programs::Programs),
+    Kafka,
     /// Only the CPU time of Kafka writes with SASL and policies
-    KafkaWrites(programs::Programs),
+    KafkaWrites,
     /// The bare TCP relay, which the Kafka subjects start
     #[command(hide = true)]
     TcpRelay { settings: std::path::PathBuf },
     /// Encryption of Kafka records against Kroxylicious
-    KafkaEncryption(programs::Programs),
+    KafkaEncryption,
     /// Message APIs against a bridge on Vert.x and the Java Kafka client
     Messages,
     /// Webhooks against the same bridge
@@ -79,21 +81,23 @@ enum Subject {
 }
 
 fn main() -> anyhow::Result<()> {
-    match Arguments::parse().subject {
+    let arguments = Arguments::parse();
+    arguments.programs.select()?;
+    match arguments.subject {
         Subject::Http(arguments) => http::run(&arguments),
         Subject::Gravitee(arguments) => gravitee::run(&arguments),
         Subject::Policies(arguments) => policies::run(&arguments),
         Subject::Relay { settings } => http::relay::run(&settings),
-        Subject::Train(programs) => {
-            let programs = programs.folder()?;
+        Subject::Train => {
+            let programs = programs::folder()?;
             mixed::train(&programs)?;
             policies::train(&programs)
         }
         Subject::Soak(arguments) => mixed::soak::run(&arguments),
-        Subject::Kafka(programs) => kafka::run(&programs.folder()?),
-        Subject::KafkaWrites(programs) => kafka::writes::run(&programs.folder()?),
+        Subject::Kafka => kafka::run(&programs::folder()?),
+        Subject::KafkaWrites => kafka::writes::run(&programs::folder()?),
         Subject::TcpRelay { settings } => kafka::relay::run(&settings),
-        Subject::KafkaEncryption(programs) => kafka::encryption::run(&programs.folder()?),
+        Subject::KafkaEncryption => kafka::encryption::run(&programs::folder()?),
         Subject::Messages => messages::run(),
         Subject::Webhooks => messages::webhooks::run(),
         Subject::Llm(arguments) => llm::run(&arguments),

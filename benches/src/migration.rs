@@ -20,7 +20,7 @@ use tidegate_testkit::{
     promptly,
 };
 
-use crate::{page, process::cpu_us, programs::Programs};
+use crate::{page, process::cpu_us, programs};
 
 const TITLE: &str = "Migration from Gravitee";
 const APIS: usize = 3000;
@@ -35,8 +35,6 @@ pub(crate) struct Arguments {
     /// Only serve the generated installation, and print how to reach it
     #[arg(long)]
     serve: bool,
-    #[command(flatten)]
-    programs: Programs,
 }
 
 /// The times of one run, in seconds.
@@ -89,21 +87,19 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         apis.max(1).next_multiple_of(step) == apis,
         "--apis must be a positive multiple of {step}, so that a tenth has the same kinds of API"
     );
-    let program = arguments.programs.folder()?.join("tidegate");
+    let program = programs::folder()?.join("tidegate");
     // The small runs surround the large one, so that machine drift affects both sizes.
     let before = measure(&program, size(apis / 10), &upstream)?;
     let large = measure(&program, size(apis), &upstream)?;
     let after = measure(&program, size(apis / 10), &upstream)?;
 
     let ratio = large.first.cpu() / f64::midpoint(before.first.cpu(), after.first.cpu());
-    let is_release = !cfg!(debug_assertions);
-    let profile = if is_release { "release" } else { "development" };
     let (machine, rows) = (
         page::run_info()?,
         [before.row(), large.row(), after.row()].concat(),
     );
     let body = format!(
-        "{machine}, {profile} build. `tidegate-benches migration --apis {apis}` moves a generated installation from a\n\
+        "{machine}. `tidegate-benches migration --apis {apis}` moves a generated installation from a\n\
          stand-in for Gravitee to one node, and then checks every key on an edge. Most applications have two subscriptions.\n\
          Times are in seconds, and a second run finds no changes.\n\n\
          | APIs | Applications | Users | CPU of the command | CPU of the node | Elapsed | CPU of both in a second run |\n\
@@ -111,7 +107,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
          {rows}\n\
          Ten times the objects take {ratio:.1} times the CPU time.\n"
     );
-    if is_release && apis == APIS {
+    if !cfg!(debug_assertions) && apis == APIS {
         page::publish(TITLE, &body)?;
     } else {
         page::print(TITLE, &body)?;

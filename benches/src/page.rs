@@ -6,6 +6,8 @@ use std::{
     path::Path,
 };
 
+use crate::programs;
+
 const HEADING: &str = "\n## ";
 
 /// Replaces the section with this title, or appends it.
@@ -43,15 +45,21 @@ pub(crate) fn write_beside(name: &str, content: &str) -> io::Result<()> {
     fs::write(Path::new(env!("CARGO_MANIFEST_DIR")).join(name), content)
 }
 
-/// Returns a description of the machine.
+/// Returns a description of the machine and of the measured build.
 pub(crate) fn run_info() -> anyhow::Result<String> {
+    run_info_with(&programs::folder()?)
+}
+
+/// Like [`run_info`], for the programs of another folder.
+pub(crate) fn run_info_with(folder: &Path) -> anyhow::Result<String> {
     let cpu = fs::read_to_string("/proc/cpuinfo")?;
     let model = cpu
         .lines()
         .find_map(|line| line.strip_prefix("model name\t: "))
         .unwrap_or("unknown");
     let cores = std::thread::available_parallelism()?;
-    Ok(format!("{model}, {cores} cores"))
+    let build = programs::describe(folder)?;
+    Ok(format!("{model}, {cores} cores, with {build}"))
 }
 
 #[cfg(test)]

@@ -113,3 +113,14 @@ impl Drop for Peer {
         let _ = self.child.wait();
     }
 }
+
+/// Returns the first number with two dots that a command prints.
+pub(crate) fn version(command: &mut Command) -> anyhow::Result<String> {
+    let output = command.output()?;
+    let text = String::from_utf8([output.stdout, output.stderr].concat())?;
+    let mut words = text.split(|letter: char| !letter.is_ascii_digit() && letter != '.');
+    Ok(words
+        .find(|word| word.matches('.').count() == 2 && !word.starts_with('.'))
+        .unwrap_or("of unknown version")
+        .to_owned())
+}

@@ -1,10 +1,10 @@
 //! `tidegate score` beside the Spectral CLI, as whole processes on generated OpenAPI documents.
 
-use std::{env, fmt::Write as _, fs, path::Path, process::Command, time::Instant};
+use std::{fmt::Write as _, fs, path::Path, process::Command, time::Instant};
 
 use anyhow::{Context as _, ensure};
 
-use crate::{page, rounds::median};
+use crate::{page, peer::version, programs, rounds::median};
 
 const DOCUMENT_BYTES: [usize; 2] = [300_000, 3_000_000];
 const ROUNDS: usize = 3;
@@ -97,7 +97,7 @@ fn measure(folder: &Path, command: [&str; 2]) -> anyhow::Result<[f64; 3]> {
 pub(crate) fn run() -> anyhow::Result<()> {
     let (spectral, tidegate) = (
         tidegate_testkit::installed("spectral")?,
-        env::current_exe()?.with_file_name("tidegate"),
+        programs::folder()?.join("tidegate"),
     );
     let commands = [
         [tidegate.to_str().context("a path")?, "score"],
@@ -108,9 +108,12 @@ pub(crate) fn run() -> anyhow::Result<()> {
         folder.path().join(".spectral.yaml"),
         "extends: spectral:oas",
     )?;
+    let spectral_version = version(Command::new(&spectral).arg("--version"))?;
+    let node_version =
+        version(Command::new(tidegate_testkit::installed("node")?.join("node")).arg("--version"))?;
     let mut section = format!(
         "`make bench SUBJECT=score` on {}. Whole processes with `spectral:oas` on a generated OpenAPI 3.0 document, beside \
-         Spectral 6.16.3 on Node.js 24; medians of {ROUNDS} alternating runs.\n\n\
+         Spectral {spectral_version} on Node.js {node_version}; medians of {ROUNDS} alternating runs.\n\n\
          | Document | Findings | Tidegate s | Spectral s | Times faster | Tidegate MiB | Spectral MiB | Share of its memory |\n\
          | --- | --- | --- | --- | --- | --- | --- | --- |\n",
         page::run_info()?

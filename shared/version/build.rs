@@ -1,4 +1,4 @@
-//! Adds the commit to the version: `TIDEGATE_COMMIT` if it is set, otherwise that of the Git checkout, if any.
+//! Describes the build, and adds the commit to the version: `TIDEGATE_COMMIT` if it is set, otherwise that of the Git checkout, if any.
 
 use std::{env, error::Error, path::Path, process::Command};
 
@@ -15,7 +15,18 @@ fn main() -> Result<(), Box<dyn Error>> {
         version = format!("{version}+{commit:.8}");
     }
     println!("cargo:rustc-env=TIDEGATE_VERSION={version}");
+    println!("cargo:rustc-env=TIDEGATE_BUILD={}", build()?);
     Ok(())
+}
+
+fn build() -> Result<&'static str, env::VarError> {
+    Ok(if env::var("PROFILE")? != "release" {
+        "development build"
+    } else if env::var("CARGO_ENCODED_RUSTFLAGS")?.contains("profile-use") {
+        "release build with profile-guided optimisation"
+    } else {
+        "release build without profile-guided optimisation"
+    })
 }
 
 fn checked_out_commit() -> Option<String> {

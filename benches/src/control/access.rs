@@ -28,7 +28,7 @@ const NODES_ONLY: &[&str] = &["--edges", "0", "--no-sample"];
 /// Measures both, and prints the results.
 pub(crate) fn measure(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
     let section = format!(
-        "`make bench SUBJECT=\"control access\"` on {}, shared by clients and servers.\n\n{}\n{}",
+        "`make bench SUBJECT=\"control access\"` on {}. Clients and servers share the cores.\n\n{}\n{}",
         page::run_info()?,
         runtime.block_on(lists())?,
         audit(runtime, rounds)?

@@ -63,7 +63,7 @@ pub(crate) fn measure(
     rows.extend(restart_edge(&cluster)?);
 
     let mut body = format!(
-        "`make bench SUBJECT=\"control holdings\"` on {}, shared by all.\n\n\
+        "`make bench SUBJECT=\"control holdings\"` on {}. All processes share the cores.\n\n\
          One node with {apis} APIs and {subscriptions} subscriptions with a key each; an edge whose tags give it {} %. \
          {CONNECTIONS} clients bring them, by calls of 100 APIs or {SUBSCRIPTIONS_PER_APP} subscriptions.\n\n\
          | What | Measured |\n| --- | --- |\n",

@@ -3,7 +3,6 @@
 use std::{
     cell::RefCell,
     fmt::Write as _,
-    path::Path,
     thread,
     time::{Duration, Instant},
 };
@@ -141,12 +140,12 @@ impl Benchmark for Run<'_> {
 }
 
 /// Compares both in rounds and publishes the results.
-pub(crate) fn measure(runtime: &Runtime, programs: &Path, rounds: usize) -> anyhow::Result<()> {
+pub(crate) fn measure(runtime: &Runtime, rounds: usize) -> anyhow::Result<()> {
     let machine = page::run_info()?;
     let core = ReservedCore::new()?;
     let variables = [("TIDEGATE_WORKERS", "1"), ("TIDEGATE_ACCESS_LOG", "off")];
     let (cluster, upstream) = (
-        Cluster::start_from(programs, 1, &["--no-sample"], &variables)?,
+        Cluster::start_with(1, &["--no-sample"], &variables)?,
         start_site(&[])?,
     );
     core.assign(cluster.system.pid("edge-1")?)?;

@@ -1,6 +1,6 @@
 //! A control plane of real processes, with an admin client.
 
-use std::{fs, net::SocketAddr, path::Path, time::Duration};
+use std::{fs, net::SocketAddr, time::Duration};
 
 use anyhow::Context as _;
 use serde_json::Value;
@@ -14,6 +14,8 @@ use tonic::{
     metadata::{Ascii, MetadataValue},
     transport::{Certificate, Channel, ClientTlsConfig, Endpoint},
 };
+
+use crate::programs;
 
 /// Maximum size of an API service message.
 const MESSAGE_BYTES_MAX: usize = 32 << 20;
@@ -42,18 +44,7 @@ impl Cluster {
         arguments: &[&str],
         variables: &[(&str, &str)],
     ) -> anyhow::Result<Self> {
-        let programs = std::env::current_exe()?.with_file_name("");
-        Self::start_from(&programs, nodes, arguments, variables)
-    }
-
-    /// Like [`Cluster::start_with`], with the programs of a folder.
-    pub(crate) fn start_from(
-        programs: &Path,
-        nodes: usize,
-        arguments: &[&str],
-        variables: &[(&str, &str)],
-    ) -> anyhow::Result<Self> {
-        let program = programs.join("tidegate");
+        let program = programs::folder()?.join("tidegate");
         let program = program.to_str().context("the path is UTF-8")?;
         let count = nodes.to_string();
         let system = System::start_with(

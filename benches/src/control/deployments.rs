@@ -1,6 +1,6 @@
 //! Checks that the memory of a node and an edge levels off while one API is deployed again and again.
 
-use std::{fmt::Write as _, path::Path, time::Duration};
+use std::{fmt::Write as _, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
@@ -59,13 +59,13 @@ impl Series {
 }
 
 /// Deploys `count` versions of one API and prints the results. Fails unless memory levels off.
-pub(crate) fn measure(runtime: &Runtime, programs: &Path, count: usize) -> anyhow::Result<()> {
+pub(crate) fn measure(runtime: &Runtime, count: usize) -> anyhow::Result<()> {
     let unit = SAMPLE_INTERVAL * PERIODS;
     ensure!(
         count > 0 && count.is_multiple_of(unit),
         "--deployments must be a positive multiple of {unit}"
     );
-    let cluster = Cluster::start_from(programs, 1, &["--edges", "1", "--no-sample"], &[])?;
+    let cluster = Cluster::start(1, &["--edges", "1", "--no-sample"])?;
     let (channel, edge) = (
         runtime.block_on(cluster.connect(1))?,
         cluster.system.edge(0)?,

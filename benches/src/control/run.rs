@@ -7,7 +7,6 @@ use tokio::runtime::Runtime;
 use super::{
     access, analytics, capacity, certificates, churn, commits, deployments, edges, failover, quota,
 };
-use crate::programs::Programs;
 
 /// One part of the measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -69,21 +68,11 @@ pub(crate) struct Scale {
     /// Timeout for each loading phase, in minutes
     #[arg(long, default_value_t = 5)]
     minutes: u64,
-    #[command(flatten)]
-    programs: Programs,
 }
 
 /// Runs the given parts, or all if `parts` is empty.
 pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
     let is_selected = |part| parts.is_empty() || parts.contains(&part);
-    let programs = scale.programs.folder()?;
-    let takes_programs =
-        |part: &Part| matches!(part, Part::Scale | Part::Deployments | Part::Churn);
-    anyhow::ensure!(
-        programs == std::env::current_exe()?.with_file_name("")
-            || (!parts.is_empty() && parts.iter().all(takes_programs)),
-        "--programs applies only to the parts scale, deployments and churn"
-    );
     // TLS connections use the only crypto provider that is compiled in.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let runtime = Runtime::new()?;
@@ -101,10 +90,10 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
         capacity::measure(&runtime, scale.apis, scale.subscriptions, limit)?;
     }
     if is_selected(Part::Deployments) {
-        deployments::measure(&runtime, &programs, scale.deployments)?;
+        deployments::measure(&runtime, scale.deployments)?;
     }
     if is_selected(Part::Churn) {
-        churn::measure(&runtime, &programs, scale.rounds)?;
+        churn::measure(&runtime, scale.rounds)?;
     }
     if is_selected(Part::Certificates) {
         certificates::measure(&runtime, scale.rounds)?;
@@ -116,7 +105,7 @@ pub(crate) fn run(parts: &[Part], scale: &Scale) -> anyhow::Result<()> {
         access::measure(&runtime, scale.rounds)?;
     }
     if is_selected(Part::Scale) {
-        runtime.block_on(super::scale::measure(&programs, scale.rounds))?;
+        runtime.block_on(super::scale::measure(scale.rounds))?;
     }
     if is_selected(Part::Analytics) {
         analytics::measure(

@@ -13,8 +13,7 @@ use super::{
     measure::{BACKEND_CHANGES, Figures, NEW_ROUTES, Requests, measure},
 };
 use crate::{
-    page,
-    programs::Programs,
+    page, programs,
     rounds::{median, percentile},
 };
 
@@ -32,12 +31,10 @@ pub(crate) struct Arguments {
     /// Set for the process inside a cluster
     #[arg(long, hide = true)]
     inside: Option<Contender>,
-    #[command(flatten)]
-    programs: Programs,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let (programs, routes) = (arguments.programs.folder()?, arguments.routes);
+    let (programs, routes) = (programs::folder()?, arguments.routes);
     if let Some(contender) = arguments.inside {
         return TestCluster::run(&images(contender, &programs)?, |cluster| {
             cluster.sh(&GatewayApi::installed()?.crd_script(Channel::Standard))?;

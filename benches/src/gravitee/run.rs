@@ -22,14 +22,12 @@ use crate::{
     http::{Edge, start_site},
     page,
     process::resident_mib,
-    programs::Programs,
+    programs,
     rounds::Comparison,
 };
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    #[command(flatten)]
-    programs: Programs,
     /// Measure one workload, and print its results without saving them
     #[arg(long, value_enum, value_name = "WORKLOAD")]
     only: Option<Workload>,
@@ -39,7 +37,7 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let programs = arguments.programs.folder()?;
+    let programs = programs::folder()?;
     let Some(installation) = &arguments.installation else {
         return run_in_namespace(&installed("gravitee")?);
     };

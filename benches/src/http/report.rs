@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     page,
+    peer::version,
     rounds::{Measurement, Series},
 };
 
@@ -138,17 +139,6 @@ fn table(all: &[Results]) -> anyhow::Result<String> {
         )?;
     }
     Ok(page)
-}
-
-/// Returns the first number with two dots that a command prints.
-fn version(command: &mut Command) -> anyhow::Result<String> {
-    let output = command.output()?;
-    let text = String::from_utf8([output.stdout, output.stderr].concat())?;
-    let mut words = text.split(|letter: char| !letter.is_ascii_digit() && letter != '.');
-    Ok(words
-        .find(|word| word.matches('.').count() == 2 && !word.starts_with('.'))
-        .unwrap_or("of unknown version")
-        .to_owned())
 }
 
 pub(crate) fn envoy_version() -> anyhow::Result<String> {

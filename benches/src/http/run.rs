@@ -1,7 +1,7 @@
 //! Selects and runs the HTTP benchmarks.
 
 use super::{compare, filters, instructions, tracing, workers};
-use crate::programs::Programs;
+use crate::programs;
 
 /// Arguments of the subject.
 #[derive(Debug, clap::Args)]
@@ -10,8 +10,6 @@ pub(crate) struct Arguments {
     task: Option<Task>,
     #[command(flatten)]
     options: compare::Options,
-    #[command(flatten)]
-    programs: Programs,
 }
 
 /// Alternative to the comparison.
@@ -30,7 +28,7 @@ enum Task {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let programs = arguments.programs.folder()?;
+    let programs = programs::folder()?;
     match arguments.task {
         None => compare::run(&arguments.options, &programs, true),
         Some(Task::Check) => compare::run(&arguments.options, &programs, false),

@@ -15,8 +15,7 @@ use super::{
 };
 use crate::{
     http::{nginx_version, with_edge},
-    page,
-    programs::Programs,
+    page, programs,
     rounds::interleave,
 };
 
@@ -26,8 +25,6 @@ const OPEN_STREAMS: u32 = 3000;
 /// With other than the default edge, rounds and streams, the results are printed but not saved.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    #[command(flatten)]
-    programs: Programs,
     /// Measure this edge binary instead of the one among the programs
     #[arg(long, value_name = "FILE")]
     other_edge: Option<PathBuf>,
@@ -42,7 +39,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let (_, files_max) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, files_max, files_max)?;
-    let programs = arguments.programs.folder()?;
+    let programs = programs::folder()?;
     let other = arguments
         .other_edge
         .as_deref()

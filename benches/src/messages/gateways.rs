@@ -6,7 +6,10 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 use tidegate_testkit::System;
 
-use crate::peer::{Peer, WorkerProcess};
+use crate::{
+    peer::{Peer, WorkerProcess},
+    programs,
+};
 
 pub(super) const TOPICS: [&str; 3] = ["feed", "inbox", "quiet"];
 
@@ -68,7 +71,7 @@ impl Gateway {
 
 /// Starts a system whose edge has one worker.
 pub(super) fn start_system() -> anyhow::Result<System> {
-    let program = std::env::current_exe()?.with_file_name("tidegate");
+    let program = programs::folder()?.join("tidegate");
     let variables = [("TIDEGATE_WORKERS", "1"), ("TIDEGATE_ACCESS_LOG", "off")];
     System::start_with(
         program.to_str().context("the path is UTF-8")?,

@@ -9,7 +9,7 @@ use std::{
 use anyhow::ensure;
 
 use super::gateway::Gateway;
-use crate::{page, process, programs::Programs, rounds::median};
+use crate::{page, process, programs, rounds::median};
 
 /// A pass of traffic and changes starts this often, which leaves most of a core free.
 const PERIOD: Duration = Duration::from_secs(8);
@@ -24,13 +24,11 @@ pub(crate) struct Arguments {
     /// Length of the run. The results of a shorter one are only printed
     #[arg(long, default_value_t = FULL_MINUTES, value_parser = clap::value_parser!(u32).range(1..=10_080))]
     minutes: u32,
-    #[command(flatten)]
-    programs: Programs,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let minutes = arguments.minutes;
-    let gateway = Gateway::start(&arguments.programs.folder()?, 2, true)?;
+    let gateway = Gateway::start(&programs::folder()?, 2, true)?;
     let pid = gateway.system.pid("edge-1")?;
     let (start, length) = (Instant::now(), Duration::from_secs(u64::from(minutes) * 60));
     let (mut samples, mut requests, mut passes) = (Vec::new(), 0, 0);

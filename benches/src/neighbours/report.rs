@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     fmt::{Display, Write as _},
+    path::Path,
 };
 
 use super::{
@@ -69,12 +70,12 @@ pub(super) fn goals(rows: &[Row], scale: Scale) -> [Goal; 5] {
     ]
 }
 
-/// Returns the report. `build` says how the edge was built.
+/// Returns the report. `programs` is the folder of the measured edge.
 pub(super) fn section(
     cases: &[Case],
     rows: &[Row],
     scale: Scale,
-    build: &str,
+    programs: &Path,
 ) -> anyhow::Result<String> {
     let Scale {
         budget_mib,
@@ -83,14 +84,14 @@ pub(super) fn section(
     } = scale;
     let [small, medium] = POST_KIB;
     let mut text = format!(
-        "`tidegate-benches neighbours` on {}, with the edge of `{build}`.\n\
+        "`tidegate-benches neighbours` on {}.\n\
          Each row is one run of a new process with one worker and a memory budget of {budget_mib} MiB. Two APIs with default endpoint\n\
          settings call the same host and port. The healthy API gets {RATE} requests a second, each on a new HTTP/1.1 connection. Of every\n\
          ten requests, two post {small} KiB to `json-validation`, and one posts {medium} KiB. Anything but a complete 200 within {HEALTHY_TIMEOUT:?} is a failure.\n\n\
          The noisy API gets each load for {seconds} s. Its clients repeat their request, and wait a second after a failure. The healthy\n\
          API then gets {RECOVERY_RATE} requests a second for {recovery_seconds} s. Cached responses expire after {CACHE_SECONDS} s.\n\n\
          | Load | Clients | Each client |\n| --- | --- | --- |\n",
-        page::run_info()?
+        page::run_info_with(programs)?
     );
     for case in cases {
         writeln!(

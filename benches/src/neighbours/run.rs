@@ -17,21 +17,16 @@ use super::{
     measure::{Row, Scale, join},
     report,
 };
-use crate::{http::with_edge, page, programs::Programs};
+use crate::{http::with_edge, page, programs};
 
 const TITLE: &str = "Noisy neighbours";
 
 /// Arguments of the subject.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Arguments {
-    #[command(flatten)]
-    programs: Programs,
     /// Measure this edge binary instead of the one among the programs
     #[arg(long, value_name = "FILE")]
     other_edge: Option<PathBuf>,
-    /// The command that built the other edge, for the report
-    #[arg(long, value_name = "COMMAND", requires = "other_edge")]
-    built_with: Option<String>,
     /// Cases to run (default: all)
     #[arg(long, value_delimiter = ',')]
     only: Vec<Case>,
@@ -43,7 +38,7 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let (_, files_max) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, files_max, files_max)?;
-    let (programs, scale) = (arguments.programs.folder()?, arguments.scale);
+    let (programs, scale) = (programs::folder()?, arguments.scale);
     let other = arguments
         .other_edge
         .as_deref()
@@ -63,12 +58,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let gateways = Gateways::new(programs, backend.address, scale.budget_mib)?;
     let rows = measure(&gateways, cases, &loads, scale)?;
 
-    let is_release = other.is_none() && !cfg!(debug_assertions);
-    let build = arguments
-        .built_with
-        .as_deref()
-        .or(is_release.then_some("make release"));
-    let section = report::section(&loads, &rows, scale, build.unwrap_or("an unknown build"))?;
+    let section = report::section(&loads, &rows, scale, programs)?;
     page::print(TITLE, &section)?;
     ensure!(
         report::goals(&rows, scale)

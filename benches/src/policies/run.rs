@@ -13,8 +13,7 @@ use super::{
     scripts,
 };
 use crate::{
-    page,
-    programs::Programs,
+    page, programs,
     rounds::{Benchmark, interleave},
 };
 
@@ -36,12 +35,10 @@ pub(crate) struct Arguments {
     /// Length of a run of requests
     #[arg(long, default_value_t = 250)]
     milliseconds: u32,
-    #[command(flatten)]
-    programs: Programs,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let gateway = Gateway::start(&arguments.programs.folder()?)?;
+    let gateway = Gateway::start(&programs::folder()?)?;
     if arguments.scripts {
         return scripts::publish(&gateway);
     }

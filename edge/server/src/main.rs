@@ -42,6 +42,7 @@ use std::{
 use anyhow::Context as _;
 use clap::Parser as _;
 use tidegate_telemetry::{output, reload};
+use tidegate_version::{BUILD, VERSION};
 
 use self::{
     config::{Config, RawConfig, SettingSecrets},
@@ -55,7 +56,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 #[derive(Debug, clap::Parser)]
 #[command(
     name = "tidegate-edge",
-    version = tidegate_version::VERSION,
+    version = VERSION,
     after_help = "To join a cluster: tidegate-edge --join FILE, from `tidegate token create --kind edge`\n\
                   To see all settings in effect, with defaults: tidegate-edge --check-config\n\
                   To log more: TIDEGATE_LOG=debug in the environment"
@@ -79,6 +80,9 @@ struct Arguments {
     /// Runs the cases of `tidegate test`, without settings, ports or a network.
     #[arg(long, hide = true)]
     sandbox: bool,
+    /// Prints the version and how this program was compiled, for the reports of benchmarks.
+    #[arg(long, hide = true)]
+    describe_build: bool,
 }
 
 fn main() -> ExitCode {
@@ -98,6 +102,10 @@ fn main() -> ExitCode {
 }
 
 fn start(arguments: Arguments) -> anyhow::Result<()> {
+    if arguments.describe_build {
+        return writeln!(io::stdout(), "Tidegate {VERSION} ({BUILD})")
+            .context("cannot print the build");
+    }
     if arguments.script_process {
         return script_process::serve();
     }

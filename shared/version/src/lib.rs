@@ -4,3 +4,6 @@
 
 /// The release, followed by the commit as SemVer build metadata if the build knows it: `0.2.0+1a46b3e7`.
 pub const VERSION: &str = env!("TIDEGATE_VERSION");
+
+/// How the program was compiled, such as `development build`.
+pub const BUILD: &str = env!("TIDEGATE_BUILD");

@@ -1,12 +1,6 @@
 //! A node and an edge, and a publisher who owns all of their APIs.
 
-use std::{
-    cell::Cell,
-    fs,
-    ops::Range,
-    path::{Path, PathBuf},
-    process::Command,
-};
+use std::{cell::Cell, fs, ops::Range, path::PathBuf, process::Command};
 
 use anyhow::{Context as _, ensure};
 use serde_json::{Value, json};
@@ -23,7 +17,10 @@ use tonic::{
 };
 
 use super::definition;
-use crate::control::cluster::{Cluster, authorised};
+use crate::{
+    control::cluster::{Cluster, authorised},
+    programs,
+};
 
 /// APIs that are applied in one call, and that one application subscribes to.
 const BATCH: usize = 20;
@@ -42,8 +39,8 @@ pub(super) struct Publisher {
 
 impl Publisher {
     /// Returns when the edge runs all APIs.
-    pub(super) async fn start(programs: &Path, api_count: usize) -> anyhow::Result<Self> {
-        let cluster = Cluster::start_from(programs, 1, &["--edges", "1", "--no-sample"], &[])?;
+    pub(super) async fn start(api_count: usize) -> anyhow::Result<Self> {
+        let cluster = Cluster::start(1, &["--edges", "1", "--no-sample"])?;
         let channel = cluster.connect(1).await?;
         // Without the role OBSERVER, the overview of a publisher does not run `doctor`.
         let access = [
@@ -79,7 +76,7 @@ impl Publisher {
         endpoints["admin_token_file"] = cluster.system.write("publisher.token", &token)?.into();
         let mut publisher = Self {
             token: format!("Bearer {token}").parse()?,
-            program: programs.join("tidegate"),
+            program: programs::folder()?.join("tidegate"),
             endpoints_file: cluster
                 .system
                 .write("publisher.json", &endpoints.to_string())?,

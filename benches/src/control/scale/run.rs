@@ -3,7 +3,6 @@
 use std::{
     fmt::Write as _,
     io::{self, Write as _},
-    path::Path,
 };
 
 use anyhow::{Context as _, ensure};
@@ -26,10 +25,10 @@ const REVOCATION_RATIO_MAX: f64 = 3.0;
 const TITLE: &str = "A publisher among many APIs";
 
 /// Measures and prints the results. Fails if a goal is missed.
-pub(crate) async fn measure(programs: &Path, rounds: usize) -> anyhow::Result<()> {
+pub(crate) async fn measure(rounds: usize) -> anyhow::Result<()> {
     ensure!(rounds > 0, "--rounds must be at least 1");
-    let few = Publisher::start(programs, FEW).await?;
-    let many = Publisher::start(programs, MANY).await?;
+    let few = Publisher::start(FEW).await?;
+    let many = Publisher::start(MANY).await?;
     let mut section = format!(
         "`make bench SUBJECT=\"control scale\"` on {}.\n\n\
          Two systems of one node and one edge have {FEW} and {MANY} deployed APIs of {} bytes, each with two plans, six flows and a \
