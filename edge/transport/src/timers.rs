@@ -6,6 +6,7 @@
 //! insertion and removal in the runtime's wheel.
 
 use std::cell::{Cell, RefCell};
+use std::mem::DropGuard;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant, SystemTime};
@@ -246,17 +247,11 @@ impl Drop for Deadline {
     }
 }
 
-/// Marks the ticker as stopped however its task exits, so that the next deadline starts a new one.
-struct TickerGuard;
-
-impl Drop for TickerGuard {
-    fn drop(&mut self) {
-        let _ = TIMERS.try_with(|timers| timers.ticking.set(false));
-    }
-}
-
 async fn tick() {
-    let _ticking = TickerGuard;
+    // However this task exits, the next deadline must start a new one.
+    let _ticking = DropGuard::new((), |()| {
+        let _ = TIMERS.try_with(|timers| timers.ticking.set(false));
+    });
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     loop {

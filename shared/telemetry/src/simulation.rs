@@ -3,7 +3,7 @@
 //! Code that spawns its tasks with [`crate::tasks`] runs unchanged on tokio in production and in a
 //! seed-determined order in a simulation.
 
-use std::{cell::RefCell, sync::Arc};
+use std::{cell::RefCell, mem::DropGuard, sync::Arc};
 
 use futures::future::BoxFuture;
 
@@ -28,15 +28,7 @@ pub fn current() -> Option<Arc<dyn Process>> {
 
 /// Runs `run` as a part of `process`.
 pub fn within<T>(process: &Arc<dyn Process>, run: impl FnOnce() -> T) -> T {
-    /// Restores the previous process, even if `run` panics.
-    struct RestoreGuard(Option<Arc<dyn Process>>);
-
-    impl Drop for RestoreGuard {
-        fn drop(&mut self) {
-            CURRENT.set(self.0.take());
-        }
-    }
-
-    let _guard = RestoreGuard(CURRENT.replace(Some(Arc::clone(process))));
+    let previous = CURRENT.replace(Some(Arc::clone(process)));
+    let _restore = DropGuard::new(previous, |previous| CURRENT.set(previous));
     run()
 }

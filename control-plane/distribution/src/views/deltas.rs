@@ -2,6 +2,7 @@
 
 use std::{
     collections::{HashMap, VecDeque},
+    mem::DropGuard,
     sync::{Arc, Weak},
 };
 
@@ -68,10 +69,11 @@ impl DeltaCache {
     ) -> Option<Arc<Delta>> {
         let (cell, is_new) = self.cell(&key);
         if is_new {
-            let guard = CompletionGuard(Arc::clone(&cell));
+            // Waiters get `None` if the computation ends without a result.
+            let result = DropGuard::new(Arc::clone(&cell), |cell| drop(cell.set(None)));
             // A computation may have ended, and dropped its slot, since the caller last looked.
             if let Some(delta) = self.ready(&key) {
-                guard.complete(Some(Arc::clone(&delta)));
+                let _ = result.set(Some(Arc::clone(&delta)));
                 return Some(delta);
             }
             let ready = Arc::clone(&self.ready);
@@ -86,7 +88,7 @@ impl DeltaCache {
                 }
                 // Publish from this thread: a task would be scheduled only after thousands that are
                 // about to request the delta.
-                guard.complete(delta);
+                let _ = result.set(delta);
             });
         }
         cell.wait().await.clone()
@@ -127,22 +129,6 @@ impl Ready {
             self.retained.pop_front();
         }
         self.retained.push_back(Arc::clone(delta));
-    }
-}
-
-/// Completes a slot. If it is dropped without a result, waiters get `None`.
-struct CompletionGuard(Arc<Cell>);
-
-impl CompletionGuard {
-    fn complete(self, delta: Option<Arc<Delta>>) {
-        let _ = self.0.set(delta);
-    }
-}
-
-impl Drop for CompletionGuard {
-    fn drop(&mut self) {
-        // Has no effect after `complete`.
-        let _ = self.0.set(None);
     }
 }
 

@@ -8,6 +8,7 @@
 use std::{
     cell::{Cell, RefCell},
     collections::VecDeque,
+    mem::DropGuard,
     rc::Rc,
     sync::Arc,
     task::{Context, Poll},
@@ -243,7 +244,12 @@ impl Pool {
         may_reuse: bool,
     ) -> Result<LeasedConnection, UpstreamError> {
         let receiver = self.enqueue_waiter().ok_or_else(|| self.exhausted())?;
-        let waiting = WaiterGuard::begin(self);
+        self.waiting.update(|count| count + 1);
+        self.limit.begin_waiting();
+        let waiting = DropGuard::new(self, |pool| {
+            pool.waiting.update(|count| count - 1);
+            pool.limit.end_waiting();
+        });
         let freed = async {
             tokio::select! {
                 biased;
@@ -330,24 +336,6 @@ impl Pool {
 enum ReleasedSlot {
     Connection(LeasedConnection),
     Permit(ConnectionPermit),
-}
-
-/// Counts an exchange as waiting until dropped.
-struct WaiterGuard<'p>(&'p Pool);
-
-impl WaiterGuard<'_> {
-    fn begin(pool: &Pool) -> WaiterGuard<'_> {
-        pool.waiting.set(pool.waiting.get() + 1);
-        pool.limit.begin_waiting();
-        WaiterGuard(pool)
-    }
-}
-
-impl Drop for WaiterGuard<'_> {
-    fn drop(&mut self) {
-        self.0.waiting.set(self.0.waiting.get() - 1);
-        self.0.limit.end_waiting();
-    }
 }
 
 impl LeasedConnection {

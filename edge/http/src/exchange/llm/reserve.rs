@@ -1,6 +1,6 @@
 //! Reserves the bound of an attempt in all budgets of its request, or in none.
 
-use std::sync::Arc;
+use std::{mem::DropGuard, sync::Arc};
 
 use http::{StatusCode, header::RETRY_AFTER};
 use tidegate_edge_core::error_keys::LLM_REQUEST_INVALID;
@@ -78,13 +78,13 @@ pub(super) async fn reserve(
     let mut bound = sizing.bound(sizing.output_share(&budgets))?;
     let mut denials = vec![0; budgets.len()];
     'all: loop {
-        let mut taken = Unsent(Vec::new());
+        let mut taken = DropGuard::new(Vec::new(), refund);
         for (budget, denials) in budgets.iter().zip(&mut denials) {
             let unit = budget.unit();
             let amount = sizing.amount(unit, &bound)?;
             let denial = match budget.reserve(exchange, services, amount).await {
                 Ok(reservation) => {
-                    taken.0.push((unit, reservation));
+                    taken.push((unit, reservation));
                     continue;
                 }
                 Err(denial) => denial,
@@ -97,7 +97,7 @@ pub(super) async fn reserve(
             exchange.response.headers.discard(&RETRY_AFTER);
             continue 'all;
         }
-        let reservations = std::mem::take(&mut taken.0);
+        let reservations = DropGuard::dismiss(taken);
         return Ok((
             request.body_for(&target, Some(&bound)),
             Reserved {
@@ -123,14 +123,10 @@ fn assumptions(budgets: &[Arc<dyn TokenBudget>], target: &Target<'_>) -> Option<
     Some(assumed)
 }
 
-/// Reservations that are returned if another budget denies the call, or the client leaves while one decides.
-struct Unsent(Vec<(BudgetUnit, Reservation)>);
-
-impl Drop for Unsent {
-    fn drop(&mut self) {
-        for (_, reservation) in self.0.drain(..) {
-            reservation.settle(0);
-        }
+/// Returns the reservations of a call that another budget denies, or whose client leaves while one decides.
+fn refund(reservations: Vec<(BudgetUnit, Reservation)>) {
+    for (_, reservation) in reservations {
+        reservation.settle(0);
     }
 }
 

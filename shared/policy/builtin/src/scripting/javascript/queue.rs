@@ -8,6 +8,7 @@
 use std::{
     collections::{BTreeMap, VecDeque},
     iter,
+    mem::DropGuard,
     pin::pin,
     sync::{
         Arc,
@@ -69,15 +70,6 @@ pub(super) struct ScriptQueue {
     batch_size: AtomicUsize,
 }
 
-/// Removes a run that was shed or cancelled from its queue.
-struct RemoveOnDrop<'q>(&'q ScriptQueue, RunKey);
-
-impl Drop for RemoveOnDrop<'_> {
-    fn drop(&mut self) {
-        self.0.take(&self.1);
-    }
-}
-
 impl ScriptQueue {
     /// `has_value` says whether the value of the script replaces a body.
     pub(super) fn new(mut script: Script, has_value: bool) -> Arc<Self> {
@@ -106,7 +98,8 @@ impl ScriptQueue {
             self.waiting
                 .lock()
                 .insert(key.clone(), WaitingRun { input, reply });
-            let _waiting = RemoveOnDrop(self, key.clone());
+            // A run that is shed or cancelled leaves the queue.
+            let _waiting = DropGuard::new(key.clone(), |key| drop(self.take(&key)));
             let (queue, runner) = (Arc::clone(self), Runner::new(services));
             let work = move || queue.run_batch(&key, &runner);
             let job = pin!(services.run_script(script.id, CostEstimate::Small, admission, work));
