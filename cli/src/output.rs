@@ -95,7 +95,7 @@ fn print(format: Format, value: &Value) -> Result<(), Failure> {
         Format::Yaml => {
             // Further trailing white space belongs to a literal block.
             let yaml = tidegate_model::document::to_yaml(value);
-            line(yaml.strip_suffix('\n').unwrap_or(&yaml))
+            line(yaml.trim_suffix('\n'))
         }
         Format::Table | Format::Wide => {
             let mut value = value.clone();

@@ -129,8 +129,8 @@ fn body_of(request: &HttpRequest, rest: &[u8]) -> Result<Vec<u8>, String> {
                 end += line.len();
             }
             let body = rest.get(..end).unwrap_or(rest);
-            let body = body.strip_suffix(b"\n").unwrap_or(body);
-            body.strip_suffix(b"\r").unwrap_or(body)
+            let body = body.trim_suffix(b"\n");
+            body.trim_suffix(b"\r")
         }
     };
     Ok(body.to_vec())

@@ -86,7 +86,7 @@ impl Arguments {
 }
 
 fn server(text: &str) -> Result<Authority, &'static str> {
-    let address = text.strip_prefix("https://").unwrap_or(text);
+    let address = text.trim_prefix("https://");
     let address = address.parse::<Authority>().ok();
     address
         .filter(|authority| {

@@ -109,7 +109,7 @@ pub(super) fn with_output_files(arguments: Vec<OsString>) -> Vec<OsString> {
                 .map_or((format!("{rest}="), ""), |(format, value)| {
                     (format!("{format}="), value)
                 }),
-            None => (String::new(), rest.strip_prefix('=').unwrap_or(rest)),
+            None => (String::new(), rest.trim_prefix('=')),
         };
         let value = if value.is_empty() {
             arguments.next()

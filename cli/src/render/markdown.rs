@@ -45,9 +45,7 @@ fn inline(text: &str) -> String {
     let is_plain = |letter: char| letter.is_alphanumeric() || "-,'\"%()".contains(letter);
     let quote = |word: &str| {
         let (core, end) = word.split_at(word.trim_end_matches(['.', ',', ':', ';']).len());
-        let code = core
-            .strip_prefix('`')
-            .and_then(|rest| rest.strip_suffix('`'));
+        let code = core.strip_circumfix('`', '`');
         let is_span = code.is_some_and(|code| !code.is_empty() && !code.contains('`'));
         if is_span || core.chars().all(is_plain) {
             return word.to_owned();

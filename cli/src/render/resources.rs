@@ -442,7 +442,7 @@ pub(crate) fn text(text: &str) -> Option<&str> {
 }
 
 pub(super) fn strip_enum_prefix<'a>(name: &'a str, prefix: &str) -> &'a str {
-    name.strip_prefix(prefix).unwrap_or(name)
+    name.trim_prefix(prefix)
 }
 
 /// Sorts a protobuf map by key, so that `-o json` is deterministic.

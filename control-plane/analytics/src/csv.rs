@@ -66,7 +66,7 @@ pub fn to_csv(records: &[LogRecord], names: &HashMap<String, String>) -> csv::Re
     let bytes = writer
         .into_inner()
         .map_err(csv::IntoInnerError::into_error)?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
+    Ok(String::from_utf8_lossy_owned(bytes))
 }
 
 /// Puts an apostrophe before what a spreadsheet would run as a formula: at the start of the cell,

@@ -104,7 +104,7 @@ pub(crate) fn date(time_ms: u64) -> String {
 
 /// Returns the start of the day that [`date`] has named.
 pub(crate) fn parse_date(text: &str) -> Option<u64> {
-    let date = text.strip_prefix('+').unwrap_or(text);
+    let date = text.trim_prefix('+');
     u64::try_from(timestamp::parse_rfc3339(&format!("{date}T00:00:00Z")).ok()?).ok()
 }
 

@@ -339,9 +339,7 @@ fn etag(value: &str) -> Result<String, Problem> {
     if value == "*" {
         return Ok(String::new());
     }
-    let inner = value
-        .strip_prefix('"')
-        .and_then(|rest| rest.strip_suffix('"'));
+    let inner = value.strip_circumfix('"', '"');
     match inner {
         Some(tag) if !tag.is_empty() && !tag.contains(|c| c == '"' || is_whitespace(c)) => {
             Ok(tag.to_owned())

@@ -104,13 +104,13 @@ impl HostPatterns {
 
     fn parse_bootstrap<'a>(&self, name: &'a str) -> Option<ParsedName<'a>> {
         let [before, after] = &self.bootstrap;
-        let host = name.strip_prefix(&**before)?.strip_suffix(&**after)?;
+        let host = name.strip_circumfix(&**before, &**after)?;
         Some(ParsedName { host, node: None })
     }
 
     fn parse_broker<'a>(&self, name: &'a str) -> Option<ParsedName<'a>> {
         let [before, between, after] = &self.broker;
-        let rest = name.strip_prefix(&**before)?.strip_suffix(&**after)?;
+        let rest = name.strip_circumfix(&**before, &**after)?;
         let digits = rest.find(|letter: char| !letter.is_ascii_digit())?;
         let (id, rest) = rest.split_at(digits);
         // Only the canonical form is accepted: 07 is not a broker ID.

@@ -71,10 +71,7 @@ impl FromStr for ManagementUrl {
             return Err("expected a URL without credentials, a query or a fragment");
         }
         let path = url.path().trim_end_matches('/');
-        let path = format!(
-            "{}/management",
-            path.strip_suffix("/management").unwrap_or(path)
-        );
+        let path = format!("{}/management", path.trim_suffix("/management"));
         url.set_path(&path);
         Ok(Self(url))
     }

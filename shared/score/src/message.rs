@@ -77,7 +77,7 @@ impl Variables<'_> {
     }
 
     fn term<'t>(&'t self, term: &'t str) -> Cow<'t, str> {
-        let unquoted = |text: &'t str| text.strip_prefix(['"', '\''])?.strip_suffix(['"', '\'']);
+        let unquoted = |text: &'t str| text.strip_circumfix(['"', '\''], ['"', '\'']);
         if let Some(inner) = term.strip_suffix(".toUpperCase()") {
             return self
                 .term(inner.trim_end_matches(".toUpperCase()"))

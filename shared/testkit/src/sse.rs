@@ -128,7 +128,7 @@ fn parse(block: &str) -> Event {
         .split(['\r', '\n'])
         .filter_map(|line| line.split_once(':'))
     {
-        let value = value.strip_prefix(' ').unwrap_or(value);
+        let value = value.trim_prefix(' ');
         match name {
             "" => event.comments.push(value.to_owned()),
             "id" => value.clone_into(&mut event.id),

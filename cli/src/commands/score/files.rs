@@ -62,13 +62,7 @@ pub(super) fn document(name: &str, encoding: Encoding) -> Result<String, String>
         Encoding::Latin1 => Ok(bytes(name)?.into_iter().map(char::from).collect()),
         Encoding::Utf16le => {
             let bytes = bytes(name)?;
-            decoded(
-                &[
-                    b"\xff\xfe",
-                    bytes.strip_prefix(b"\xff\xfe").unwrap_or(&bytes),
-                ]
-                .concat(),
-            )
+            decoded(&[b"\xff\xfe", bytes.trim_prefix(b"\xff\xfe")].concat())
         }
     }
 }

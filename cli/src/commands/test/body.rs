@@ -52,9 +52,7 @@ pub(super) fn json(headers: &[HeaderField], text: &str) -> Option<Value> {
 
 fn event_data(event: &str) -> Option<Value> {
     let lines = event.lines().filter_map(|line| line.strip_prefix("data:"));
-    let lines: Vec<_> = lines
-        .map(|line| line.strip_prefix(' ').unwrap_or(line))
-        .collect();
+    let lines: Vec<_> = lines.map(|line| line.trim_prefix(' ')).collect();
     let data = lines.join("\n");
     // Comments keep a connection alive, and an MCP server starts a stream with an empty event.
     if data.is_empty() {

@@ -52,7 +52,7 @@ fn restore(request: &mut Headers, name: &HeaderName) {
 
 /// Returns the endpoint's tag for a compressed one. Some clients drop `W/` for `If-Match`.
 fn original(tag: &[u8]) -> Option<Vec<u8>> {
-    let (start, quote) = split_closing_quote(tag.strip_prefix(b"W/").unwrap_or(tag));
+    let (start, quote) = split_closing_quote(tag.trim_prefix(b"W/"));
     Some([start.strip_suffix(SUFFIX)?, quote].concat())
 }
 

@@ -51,7 +51,7 @@ impl Origins {
             } else {
                 ":80"
             };
-            let entry = entry.strip_suffix(port).unwrap_or(&entry);
+            let entry = entry.trim_suffix(port);
             match entry.split_once(ANY) {
                 Some((start, end)) => wildcards.push((start.to_owned(), end.to_owned())),
                 None => names.push(entry.to_owned()),
@@ -84,9 +84,7 @@ impl Origins {
 
 fn has_labels_between(origin: &str, start: &str, end: &str) -> bool {
     let origin = origin.to_ascii_lowercase();
-    let labels = origin
-        .strip_prefix(start)
-        .and_then(|rest| rest.strip_suffix(end));
+    let labels = origin.strip_circumfix(start, end);
     let is_of_host = |byte: u8| byte.is_ascii_alphanumeric() || b".-_".contains(&byte);
     labels.is_some_and(|labels| !labels.is_empty() && labels.bytes().all(is_of_host))
 }

@@ -152,7 +152,7 @@ impl Provider {
     /// Returns the path below the target. Anthropic's SDKs add `/v1` to a base URL, and OpenAI's expect it in that.
     pub(crate) fn path(&self, requested: &str) -> String {
         match self.version {
-            Some(version) => [version, requested.strip_prefix("/v1").unwrap_or(requested)].concat(),
+            Some(version) => [version, requested.trim_prefix("/v1")].concat(),
             None => requested.to_owned(),
         }
     }

@@ -10,6 +10,6 @@ pub(super) fn canonical(host: &str) -> Option<String> {
     if let Some(name) = name.strip_suffix('.') {
         return Some(format!("{name}{port}"));
     }
-    let address: Ipv6Addr = name.strip_prefix('[')?.strip_suffix(']')?.parse().ok()?;
+    let address: Ipv6Addr = name.strip_circumfix('[', ']')?.parse().ok()?;
     Some(format!("[{address}]{port}"))
 }

@@ -239,7 +239,7 @@ impl KafkaRoutes {
     /// Resolves an SNI name to an API and broker, ignoring case and a trailing dot.
     #[must_use]
     pub fn find(&self, naming: &HostPatterns, name: &str) -> Option<(&Arc<KafkaApi>, Option<i32>)> {
-        let name = name.strip_suffix('.').unwrap_or(name).to_ascii_lowercase();
+        let name = name.trim_suffix('.').to_ascii_lowercase();
         let mut parsed = naming.parse(&name);
         parsed.find_map(|ParsedName { host, node }| Some((self.hosts.get(host)?, node)))
     }

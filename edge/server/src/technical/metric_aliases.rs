@@ -38,7 +38,7 @@ const EOF: &str = "# EOF\n";
 
 /// Adds to `scrape` a copy of each metric family that has a standard name.
 pub(super) fn add(scrape: &mut String) {
-    let families = scrape.strip_suffix(EOF).unwrap_or(scrape.as_str());
+    let families = scrape.trim_suffix(EOF);
     let mut copies = String::new();
     let mut alias = None;
     for line in families.split_inclusive('\n') {

@@ -1,5 +1,7 @@
 //! Writes heads and chunk framing.
 
+use std::fmt::NumBuffer;
+
 use http::header::{self, HeaderMap, HeaderValue};
 use http::{Method, StatusCode, Version};
 use tidegate_policy::{FieldKind, Headers};
@@ -149,8 +151,7 @@ pub(crate) fn request_head(
 /// Appends the line that starts a chunk of `size` bytes.
 pub(super) fn chunk_size(size: usize, out: &mut Vec<u8>) {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let mut shift = usize::BITS - size.leading_zeros();
-    shift = shift.div_ceil(4).max(1) * 4;
+    let mut shift = size.bit_width().div_ceil(4).max(1) * 4;
     while shift > 0 {
         shift -= 4;
         out.push(DIGITS[(size >> shift) & 0xf]);
@@ -178,18 +179,6 @@ fn field(name: &[u8], value: &[u8], out: &mut Vec<u8>) {
 
 fn length_field(length: u64, out: &mut Vec<u8>) {
     out.extend_from_slice(b"content-length: ");
-    let mut digits = [0u8; 20];
-    let mut at = digits.len();
-    let mut rest = length;
-    loop {
-        at -= 1;
-        // A remainder of ten is a digit.
-        digits[at] = b'0' + u8::try_from(rest % 10).unwrap_or(0);
-        rest /= 10;
-        if rest == 0 {
-            break;
-        }
-    }
-    out.extend_from_slice(&digits[at..]);
+    out.extend_from_slice(length.format_into(&mut NumBuffer::new()).as_bytes());
     out.extend_from_slice(b"\r\n");
 }

@@ -305,10 +305,7 @@ fn keep_alive_timeout(value: &[u8]) -> Option<u32> {
             .trim_ascii_start()
             .strip_prefix(b"=")?
             .trim_ascii_start();
-        let digits = digits
-            .strip_prefix(b"\"")
-            .and_then(|quoted| quoted.strip_suffix(b"\""))
-            .unwrap_or(digits);
+        let digits = digits.strip_circumfix(b"\"", b"\"").unwrap_or(digits);
         let seconds = u32::try_from(parse_content_length(digits).ok()?).ok()?;
         name.eq_ignore_ascii_case(b"timeout").then_some(seconds)
     })

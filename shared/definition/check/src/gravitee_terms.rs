@@ -128,9 +128,7 @@ fn restate_flows(owner: &mut Value) {
 /// Adds a term to the condition in a field, which may be absent or lack its braces.
 fn require(object: &mut Value, field: &str, term: &str) {
     let written = <&str>::of_field(object.get(field)).trim();
-    let inner = written
-        .strip_prefix('{')
-        .and_then(|rest| rest.strip_suffix('}'));
+    let inner = written.strip_circumfix('{', '}');
     object[field] = match inner.unwrap_or(written) {
         "" => format!("{{{term}}}"),
         other => format!("{{{term} && ({other})}}"),

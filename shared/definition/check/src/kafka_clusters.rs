@@ -215,9 +215,7 @@ impl Cluster {
 
 /// Whether the text is only an entry of a variable, such as `{#dictionaries['kafka']['servers']}`.
 fn is_reference(text: &str) -> bool {
-    let path = text
-        .strip_prefix("{#")
-        .and_then(|rest| rest.strip_suffix("']}"));
+    let path = text.strip_circumfix("{#", "']}");
     path.is_some_and(|path| {
         path.chars()
             .all(|character| character.is_alphanumeric() || "[]'._-".contains(character))

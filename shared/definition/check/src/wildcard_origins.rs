@@ -20,7 +20,7 @@ pub(crate) fn origin_pattern(origin: &str, has_credentials: bool) -> Result<Stri
     if origin == "*" {
         return Ok(origin.to_owned());
     }
-    let name = host.strip_prefix("*.").unwrap_or(host);
+    let name = host.trim_prefix("*.");
     let is_plain = |text: &str, more: &str| {
         !text.is_empty()
             && text

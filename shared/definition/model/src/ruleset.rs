@@ -91,7 +91,7 @@ impl RulesetFormat {
 /// # Errors
 /// Fails if it cannot be the name of a file.
 pub fn function_file(name: &str) -> Result<String, Violation> {
-    let stem = name.strip_suffix(".js").unwrap_or(name);
+    let stem = name.trim_suffix(".js");
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '$');
     if (1..=FUNCTION_NAME_BYTES_MAX).contains(&stem.len()) && stem.chars().all(is_allowed) {
         return Ok(format!("{stem}.js"));

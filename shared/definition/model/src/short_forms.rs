@@ -156,7 +156,7 @@ pub(crate) fn is_short_form(path: &str) -> bool {
 /// Names `tidegate/v2` in each violation that an API has because it uses a short form in another format.
 pub fn suggest_edition(api: &Value, violations: &mut [Violation]) {
     let security = |path: &str| {
-        let index = path.strip_prefix("plans[")?.strip_suffix("].security")?;
+        let index = path.strip_circumfix("plans[", "].security")?;
         let plan = Outline::of(api).plans.iter().nth(index.parse().ok()?)?;
         plan.get("security").filter(|value| value.is_string())
     };

@@ -62,7 +62,7 @@ pub fn decode(content: &[u8]) -> Result<Cow<'_, str>, DecodeError> {
 pub fn to_utf8(content: &[u8]) -> Result<Cow<'_, [u8]>, DecodeError> {
     Ok(match transcode(content)? {
         Some(text) => Cow::Owned(text.into_bytes()),
-        None => Cow::Borrowed(content.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(content)),
+        None => Cow::Borrowed(content.trim_prefix(b"\xEF\xBB\xBF")),
     })
 }
 

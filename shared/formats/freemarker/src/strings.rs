@@ -25,8 +25,8 @@ pub(crate) fn builtin(
         "contains" => text.contains(&*string(0, "")?).into(),
         "starts_with" => text.starts_with(&*string(0, "")?).into(),
         "ends_with" => text.ends_with(&*string(0, "")?).into(),
-        "remove_beginning" => text.strip_prefix(&*string(0, "")?).unwrap_or(text).into(),
-        "remove_ending" => text.strip_suffix(&*string(0, "")?).unwrap_or(text).into(),
+        "remove_beginning" => text.trim_prefix(&*string(0, "")?).into(),
+        "remove_ending" => text.trim_suffix(&*string(0, "")?).into(),
         "ensure_starts_with" => match string(0, "")? {
             start if text.starts_with(&*start) => text.into(),
             start => format!("{start}{text}").into(),

@@ -133,7 +133,7 @@ impl Wildcard {
         match &self.form {
             Form::Any => Some(vec![key.to_owned()]),
             Form::One { prefix, suffix } => {
-                let middle = key.strip_prefix(&**prefix)?.strip_suffix(&**suffix)?;
+                let middle = key.strip_circumfix(&**prefix, &**suffix)?;
                 (!middle.is_empty()).then(|| vec![middle.to_owned()])
             }
             Form::Many(regex) => {

@@ -126,7 +126,7 @@ pub fn is_similar_name(own: &str, name: &str) -> bool {
 
 fn trimmed(text: &[u8]) -> Result<&str, std::str::Utf8Error> {
     let text = std::str::from_utf8(text)?;
-    Ok(text.strip_prefix('\u{feff}').unwrap_or(text).trim_ascii())
+    Ok(text.trim_prefix('\u{feff}').trim_ascii())
 }
 
 /// Reads the value after the punctuation that `rest` starts with, and returns it with its text.

@@ -17,7 +17,7 @@ impl Document {
         let text = wide
             .as_deref()
             .map_or_else(|| String::from_utf8_lossy(bytes), Cow::Borrowed);
-        let text = text.strip_prefix('\u{feff}').unwrap_or(&text);
+        let text = text.trim_prefix('\u{feff}');
         if wide.is_none()
             && text.as_bytes() != bytes
             && let Ok(document) = Self::parse(text.as_bytes())

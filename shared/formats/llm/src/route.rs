@@ -62,7 +62,7 @@ impl<'a> Route<'a> {
     /// Reads a path below the base URL, which may or may not have the version.
     #[must_use]
     pub fn parse(method: &str, path: &'a str) -> Option<Self> {
-        Some(match (method, path.strip_prefix("/v1").unwrap_or(path)) {
+        Some(match (method, path.trim_prefix("/v1")) {
             ("POST", "/chat/completions") => Self::Call(Operation::Chat),
             ("POST", "/responses") => Self::Call(Operation::Responses),
             ("POST", "/embeddings") => Self::Call(Operation::Embeddings),

@@ -116,7 +116,7 @@ impl EventFilter {
 
     fn end_line(&mut self, output: &mut Vec<u8>) -> Result<(), UnreadableList> {
         let line = std::mem::take(&mut self.line);
-        let line = line.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(&line);
+        let line = line.trim_prefix(b"\xEF\xBB\xBF");
         if let Some(data) = line.strip_prefix(b"data:") {
             self.data.extend_from_slice(data);
             self.data.push(b'\n');

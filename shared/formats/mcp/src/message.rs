@@ -162,9 +162,7 @@ pub fn header_value(text: &str) -> String {
 }
 
 fn decoded(header: &str) -> Vec<u8> {
-    let encoded = header
-        .strip_prefix("=?base64?")
-        .and_then(|rest| rest.strip_suffix("?="));
+    let encoded = header.strip_circumfix("=?base64?", "?=");
     encoded
         .and_then(|encoded| STANDARD.decode(encoded).ok())
         .unwrap_or_else(|| header.into())

@@ -358,7 +358,7 @@ impl Translator<'_> {
             return Ok(());
         }
         let letter = if is_negated { 'P' } else { 'p' };
-        let name = name.strip_prefix("Is").unwrap_or(&name);
+        let name = name.trim_prefix("Is");
         self.text.push_str(&format!("\\{letter}{{{name}}}"));
         Ok(())
     }

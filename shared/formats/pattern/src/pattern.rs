@@ -180,5 +180,5 @@ impl Pattern {
 /// Extracts the reason from the last line of a parser message; earlier lines quote the pattern.
 fn last_line(message: &str) -> String {
     let line = message.lines().last().unwrap_or(message);
-    line.strip_prefix("error: ").unwrap_or(line).to_owned()
+    line.trim_prefix("error: ").to_owned()
 }

@@ -33,7 +33,7 @@ impl Value {
 /// Parses a number (XPath 1.0 §4.4), or returns NaN.
 pub fn to_number(text: &str) -> f64 {
     let text = text.trim_matches([' ', '\t', '\r', '\n']);
-    let digits = text.strip_prefix('-').unwrap_or(text);
+    let digits = text.trim_prefix('-');
     let is_number = digits.bytes().any(|byte| byte.is_ascii_digit())
         && digits
             .bytes()

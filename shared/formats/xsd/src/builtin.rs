@@ -161,7 +161,7 @@ impl Builtin {
             }
             Self::Duration => instant::is_duration(text),
             Self::Integer(min, max) => {
-                let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
+                let digits = text.trim_prefix(['+', '-']);
                 !digits.is_empty()
                     && digits.bytes().all(|byte| byte.is_ascii_digit())
                     && Decimal::parse(text).is_some_and(|value| {

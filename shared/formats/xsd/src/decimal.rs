@@ -15,7 +15,7 @@ pub(crate) struct Decimal {
 impl Decimal {
     /// Reads `[+-]?[0-9]*(\.[0-9]*)?` with at least one digit.
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let digits = text.strip_prefix(['+', '-']).unwrap_or(text);
+        let digits = text.trim_prefix(['+', '-']);
         let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
         let are_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
         if whole.is_empty() && fraction.is_empty() || !are_digits(whole) || !are_digits(fraction) {

@@ -47,7 +47,7 @@ pub(crate) struct Events<'t> {
 
 impl<'t> Events<'t> {
     pub(crate) fn new(text: &'t str, depth_max: usize) -> Self {
-        let mut reader = Reader::from_str(text.strip_prefix('\u{feff}').unwrap_or(text));
+        let mut reader = Reader::from_str(text.trim_prefix('\u{feff}'));
         reader.config_mut().check_comments = true;
         Self {
             reader,

@@ -213,7 +213,7 @@ pub(crate) fn month(text: &str) -> Option<Instant> {
 
 /// `-?PnYnMnDTnHnMnS` with at least one part (XML Schema Part 2 §3.2.6).
 pub(crate) fn is_duration(text: &str) -> bool {
-    let text = text.strip_prefix('-').unwrap_or(text);
+    let text = text.trim_prefix('-');
     let Some(text) = text.strip_prefix('P') else {
         return false;
     };

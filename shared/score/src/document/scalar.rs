@@ -17,7 +17,7 @@ pub(super) fn typed(text: &str) -> Option<Value> {
         ".nan" | ".NaN" | ".NAN" => f64::NAN,
         _ if text.starts_with("0x") => radix(&text[2..], 16)?,
         _ if text.starts_with("0o") => radix(&text[2..], 8)?,
-        _ => match text.strip_prefix(['-', '+']).unwrap_or(text) {
+        _ => match text.trim_prefix(['-', '+']) {
             ".inf" | ".Inf" | ".INF" => text.replace('.', "").parse().ok()?,
             // Rust would also read `inf` and `nan`.
             digits if digits.starts_with(|first: char| first == '.' || first.is_ascii_digit()) => {

@@ -57,7 +57,7 @@ struct Line {
 
 impl Document {
     pub(crate) fn parse(name: &str, text: &str) -> Self {
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+        let text = text.trim_prefix('\u{feff}');
         let mut indented = None;
         let loaded = loader::load(text).or_else(|error| {
             indented = tidegate_model::document::reindent(text);

@@ -101,10 +101,7 @@ fn exported(exports: &Value, subpath: &str, condition: Condition) -> Option<Stri
     }
     paths.iter().find_map(|(pattern, value)| {
         let (prefix, suffix) = pattern.split_once('*')?;
-        Some(
-            target(value, condition)?
-                .replace('*', subpath.strip_prefix(prefix)?.strip_suffix(suffix)?),
-        )
+        Some(target(value, condition)?.replace('*', subpath.strip_circumfix(prefix, suffix)?))
     })
 }
 

@@ -173,7 +173,7 @@ pub(super) fn expand(mut text: &str, variables: &Variables) -> String {
             text = rest;
         } else {
             expanded.push('$');
-            text = after.strip_prefix('$').unwrap_or(after);
+            text = after.trim_prefix('$');
         }
     }
     expanded + text

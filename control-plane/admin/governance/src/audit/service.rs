@@ -241,13 +241,7 @@ fn matches(filter: &ListAuditRecordsRequest, record: &audit::AuditRecord) -> boo
 /// Returns whether `wanted`, a name with or without `user:` or `token:`, is the actor of a record.
 fn is_actor(record: &audit::AuditRecord, wanted: &str) -> bool {
     let (prefix, name) = if record.is_user {
-        (
-            USER_PREFIX,
-            record
-                .actor
-                .strip_prefix(USER_PREFIX)
-                .unwrap_or(&record.actor),
-        )
+        (USER_PREFIX, record.actor.trim_prefix(USER_PREFIX))
     } else {
         ("token:", record.actor.as_str())
     };

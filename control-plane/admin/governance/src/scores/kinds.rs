@@ -74,20 +74,18 @@ impl PlainHooks for Functions {
         }
         let [name, source] =
             ["name", "payload"].map(|field| function[field].as_str().unwrap_or_default());
-        tidegate_score::check_function(name.strip_suffix(".js").unwrap_or(name), source).map_err(
-            |cause| {
-                let expected = format!("a module that exports a function: {cause}");
-                // A violation would let the request go on to further functions that loop.
-                if cause.contains("interrupted") {
-                    AdminError::precondition(
-                        ErrorCode::FunctionTimeout,
-                        format!("{name}: expected {expected}"),
-                    )
-                } else {
-                    AdminError::field("payload", &expected)
-                }
-            },
-        )
+        tidegate_score::check_function(name.trim_suffix(".js"), source).map_err(|cause| {
+            let expected = format!("a module that exports a function: {cause}");
+            // A violation would let the request go on to further functions that loop.
+            if cause.contains("interrupted") {
+                AdminError::precondition(
+                    ErrorCode::FunctionTimeout,
+                    format!("{name}: expected {expected}"),
+                )
+            } else {
+                AdminError::field("payload", &expected)
+            }
+        })
     }
 
     fn on_delete(

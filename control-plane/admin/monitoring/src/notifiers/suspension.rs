@@ -114,11 +114,7 @@ fn authored_in(
     )?;
     for stored in all {
         let notifier = read_notifier(&stored.value)?;
-        let author = stored
-            .actor
-            .strip_prefix(USER_PREFIX)
-            .unwrap_or(&stored.actor)
-            .to_owned();
+        let author = stored.actor.trim_prefix(USER_PREFIX).to_owned();
         let is_of_token = stored.actor == "admin";
         if !notifier.is_suspended && !is_of_token {
             active.push(Authored {

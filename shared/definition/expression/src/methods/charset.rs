@@ -65,11 +65,6 @@ impl Charset {
 
     /// Decodes bytes; invalid ones become U+FFFD.
     pub(super) fn decode(self, bytes: &[u8]) -> String {
-        let wide = |unit: fn([u8; 2]) -> u16| {
-            let pairs = bytes.chunks(2).map(<[u8; 2]>::try_from);
-            let units: Vec<u16> = pairs.map(|pair| pair.map_or(0xFFFD, unit)).collect();
-            String::from_utf16_lossy(&units)
-        };
         let latin1 = bytes.iter().copied().map(char::from);
         match (self, bytes) {
             (Self::Utf8, _) => String::from_utf8_lossy(bytes).into_owned(),
@@ -79,8 +74,8 @@ impl Charset {
                 .collect(),
             (Self::Utf16, [0xFF, 0xFE, rest @ ..]) => Self::Utf16Le.decode(rest),
             (Self::Utf16, [0xFE, 0xFF, rest @ ..]) => Self::Utf16Be.decode(rest),
-            (Self::Utf16 | Self::Utf16Be, _) => wide(u16::from_be_bytes),
-            (Self::Utf16Le, _) => wide(u16::from_le_bytes),
+            (Self::Utf16 | Self::Utf16Be, _) => String::from_utf16be_lossy(bytes),
+            (Self::Utf16Le, _) => String::from_utf16le_lossy(bytes),
         }
     }
 }

@@ -22,7 +22,7 @@ pub fn parse_json(text: &[u8]) -> Result<Value, serde_json::Error> {
 /// # Errors
 /// As [`parse_json`].
 pub fn parse_document(text: &[u8]) -> Result<Document, serde_json::Error> {
-    Document::parse(text.strip_prefix(BOM).unwrap_or(text))
+    Document::parse(text.trim_prefix(BOM))
 }
 
 fn from_number(number: &Number) -> Value {

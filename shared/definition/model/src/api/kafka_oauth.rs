@@ -37,7 +37,7 @@ pub(super) fn read_extensions(mechanism: &JsonCursor<'_>) -> Vec<SaslExtension> 
 fn read_extension(at: &JsonCursor<'_>) -> SaslExtension {
     let written = at.required_text(&sasl_extension::extensionKey, limits::NAME);
     // The prefix of the JAAS option, which Gravitee accepts too.
-    let key = written.strip_prefix("extension_").unwrap_or(&written);
+    let key = written.trim_prefix("extension_");
     let is_letters = !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_alphabetic());
     if (!is_letters || key == "auth")
         && !written.is_empty()

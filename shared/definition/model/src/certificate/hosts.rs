@@ -35,11 +35,7 @@ pub(super) fn read_name(at: &JsonCursor<'_>) -> Option<String> {
     };
     if let Ok(Host::Domain(name)) = Host::parse(text.trim().trim_end_matches('.'))
         && name.len() <= NAME_BYTES_MAX
-        && name
-            .strip_prefix("*.")
-            .unwrap_or(&name)
-            .split('.')
-            .all(is_label)
+        && name.trim_prefix("*.").split('.').all(is_label)
     {
         return Some(name);
     }

@@ -264,10 +264,5 @@ fn is_origin(text: &str) -> bool {
     };
     text.len() <= limits::NAME
         && port.parse::<u16>().is_ok()
-        && (host == "*"
-            || host
-                .strip_prefix("*.")
-                .unwrap_or(host)
-                .split('.')
-                .all(is_label))
+        && (host == "*" || host.trim_prefix("*.").split('.').all(is_label))
 }

@@ -143,7 +143,7 @@ impl Match {
         let PathMatch::Regex(pattern) = &self.path else {
             return false;
         };
-        let pattern = pattern.strip_prefix("(?i)").unwrap_or(pattern);
+        let pattern = pattern.trim_prefix("(?i)");
         let pattern = pattern.trim_start_matches(['^', '/']).trim_end_matches('$');
         matches!(pattern, ".*" | "(.*)" | "(.*).*")
             && self.method.is_none()

@@ -50,7 +50,7 @@ impl<'a> Paths<'a> {
             return vec![starting(condition.literal_start(), false)];
         };
         // Converted Ingresses have this flag in every pattern.
-        let pattern = whole.strip_prefix("(?i)").unwrap_or(whole);
+        let pattern = whole.trim_prefix("(?i)");
         let (start, ignore_case) = (literal_start(pattern), pattern.len() < whole.len());
         let words = next_words(pattern, start).unwrap_or_default().split('|');
         words
@@ -94,7 +94,7 @@ pub fn literal_start(pattern: &str) -> &str {
     if may_have_outer_alternative(pattern) {
         return "";
     }
-    let pattern = pattern.strip_prefix('^').unwrap_or(pattern);
+    let pattern = pattern.trim_prefix('^');
     let rest = pattern.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || "/-_".contains(c));
     // A repetition can make the last character optional, even after a `+`.
     let repeated = usize::from(rest.starts_with(['?', '*', '+', '{']));

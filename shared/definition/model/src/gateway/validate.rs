@@ -129,7 +129,7 @@ impl<'a> Location<'a> {
 
     pub(super) fn host_pattern(&self, text: &str) {
         self.require(
-            is_host(text.strip_prefix("*.").unwrap_or(text)),
+            is_host(text.trim_prefix("*.")),
             text,
             "a host name without a port, which can begin with `*.`",
         );

@@ -143,7 +143,7 @@ fn path_item(path: &str, methods: &BTreeSet<String>) -> Value {
     let mut item = Map::new();
     let parameters: Vec<Value> = path
         .split('/')
-        .filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'))
+        .filter_map(|segment| segment.strip_circumfix('{', '}'))
         .map(|name| {
             json!({"name": name, "in": "path", "required": true, "schema": {"type": "string"}})
         })

@@ -101,7 +101,7 @@ impl<'s> Parser<'s> {
         nodes: &mut Vec<Node>,
     ) -> Result<(), SyntaxError> {
         let inside = inside.trim();
-        let inside = inside.strip_suffix('/').unwrap_or(inside).trim_end();
+        let inside = inside.trim_suffix('/').trim_end();
         match name {
             "if" => nodes.push(self.condition(line, inside)?),
             "list" => nodes.push(self.list(line, inside)?),

@@ -99,9 +99,7 @@ impl Argument {
         if text.starts_with('^') {
             return Err("an argument without '^' (there is no context)".to_owned());
         }
-        let quoted = text
-            .strip_prefix('\'')
-            .and_then(|text| text.strip_suffix('\''));
+        let quoted = text.strip_circumfix('\'', '\'');
         if let Some(text) = quoted {
             return Ok(Self::Constant(text.replace("\\'", "'").into()));
         }

@@ -105,10 +105,7 @@ fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, Co
                 body,
             };
             let invalid = |expected: &str| CompileError::new(&path, format!("{text:?}"), expected);
-            if let Some(position) = text
-                .strip_prefix('[')
-                .and_then(|text| text.strip_suffix(']'))
-            {
+            if let Some(position) = text.strip_circumfix('[', ']') {
                 children.container = ContainerKind::Array;
                 if position == "*" {
                     let key = Key::parse("*").map_err(|error| invalid(&error))?;

@@ -152,7 +152,7 @@ pub(crate) fn variables(pattern: &str) -> impl Iterator<Item = &str> {
 }
 
 fn variable(token: &str) -> Option<&str> {
-    token.strip_prefix('{')?.strip_suffix('}')
+    token.strip_circumfix('{', '}')
 }
 
 /// Whether the text after a brace begins an expression.

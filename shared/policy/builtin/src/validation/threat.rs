@@ -41,7 +41,7 @@ pub(crate) fn media_types(headers: &HeaderMap) -> impl Iterator<Item = String> {
 /// Whether a request names no media type, and its body begins with one of `first_bytes`. Many endpoints then guess the format.
 pub(crate) fn is_untyped(request: &ExchangeRequest, first_bytes: &[u8]) -> bool {
     let body = request.content.bytes().map_or(&[][..], |body| &body[..]);
-    let body = body.strip_prefix(b"\xef\xbb\xbf").unwrap_or(body);
+    let body = body.trim_prefix(b"\xef\xbb\xbf");
     media_types(&request.headers).next().is_none()
         && body
             .trim_ascii_start()

@@ -108,5 +108,5 @@ impl Attributes {
 
 /// Strips the platform prefix.
 pub(crate) fn without_prefix(name: &str) -> &str {
-    name.strip_prefix(PREFIX).unwrap_or(name)
+    name.trim_prefix(PREFIX)
 }

@@ -206,9 +206,7 @@ fn check_response(
 /// Strips the enclosing braces of an assertion, if any.
 fn without_braces(text: &str) -> &str {
     let text = text.trim();
-    let inner = text
-        .strip_prefix('{')
-        .and_then(|text| text.strip_suffix('}'));
+    let inner = text.strip_circumfix('{', '}');
     // The outer braces of `{#a} and {#b}` are not a pair.
     inner
         .filter(|inner| {

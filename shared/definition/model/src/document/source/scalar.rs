@@ -11,7 +11,7 @@ pub(super) fn plain(text: &str) -> Result<Value, &'static str> {
         "false" | "False" | "FALSE" => return Ok(Value::Bool(false)),
         _ => {}
     }
-    let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
+    let digits = text.trim_prefix(['-', '+']);
     if !digits.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
         return Ok(Value::from(text));
     }
@@ -61,7 +61,7 @@ fn is_float(digits: &str) -> bool {
     let all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
     let exponent_is_fine = exponent.is_none_or(|exponent| {
-        let digits = exponent.strip_prefix(['-', '+']).unwrap_or(exponent);
+        let digits = exponent.trim_prefix(['-', '+']);
         !digits.is_empty() && all_digits(digits)
     });
     all_digits(whole)

@@ -60,7 +60,7 @@ impl<'t> Message<'t> {
             return Err("a typ other than JOSE, JSON and JOSE+JSON".to_owned());
         }
         let content = header.cty.unwrap_or_default().to_ascii_lowercase();
-        let content = content.strip_prefix("application/").unwrap_or(&content);
+        let content = content.trim_prefix("application/");
         if !matches!(content, "" | "json") {
             return Err("a cty other than json".to_owned());
         }

@@ -127,7 +127,7 @@ fn rdn_matches(expected: &[(String, Regex)], part: &[(String, String)]) -> bool 
 
 fn object_identifier(keyword: &str) -> Result<String, String> {
     let upper = keyword.to_ascii_uppercase();
-    let dotted = upper.strip_prefix("OID.").unwrap_or(&upper);
+    let dotted = upper.trim_prefix("OID.");
     if dotted.contains('.')
         && dotted
             .split('.')

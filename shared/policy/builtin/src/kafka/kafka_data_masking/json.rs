@@ -19,7 +19,7 @@ pub(super) fn mask(
     out: &mut Vec<u8>,
 ) -> Result<(), MaskError> {
     let whole = str::from_utf8(data).map_err(|_encoding| MaskError::NotJson)?;
-    let text = whole.strip_prefix('\u{feff}').unwrap_or(whole);
+    let text = whole.trim_prefix('\u{feff}');
     serde_json::from_str::<IgnoredAny>(text)?;
     out.extend_from_slice(&data[..data.len() - text.len()]);
     let root = selection.root();

@@ -51,10 +51,7 @@ pub(crate) fn decoded(
     let registered = by_registry(&mut frame, connection);
     // An object or an array needs no schema, and may have the header of the record that it was made from. Binary data
     // could pass for a number or a string.
-    let text = frame
-        .data
-        .strip_prefix("\u{feff}".as_bytes())
-        .unwrap_or(frame.data);
+    let text = frame.data.trim_prefix("\u{feff}".as_bytes());
     let may_be_json = match &registered {
         Ok(None) => part == KafkaPart::Key,
         // JSON of the right length also decodes with the Avro schema in such a header.

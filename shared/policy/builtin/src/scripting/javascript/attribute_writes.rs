@@ -38,7 +38,7 @@ impl AttributeWrites {
                 Self::Literal
             }
             [".", "attributes" | "getAttributes", rest @ ..] => {
-                Self::of_map(rest.strip_prefix(&["(", ")"]).unwrap_or(rest))
+                Self::of_map(rest.trim_prefix(&["(", ")"]))
             }
             _ => Self::Computed,
         }

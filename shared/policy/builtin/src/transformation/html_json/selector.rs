@@ -232,7 +232,7 @@ fn formula(text: &str) -> Option<(i64, i64)> {
         .split_whitespace()
         .collect::<String>()
         .to_ascii_lowercase();
-    let number = |text: &str| text.strip_prefix('+').unwrap_or(text).parse::<i32>().ok();
+    let number = |text: &str| text.trim_prefix('+').parse::<i32>().ok();
     let (step, offset) = match text.as_str() {
         "odd" => (2, 1),
         "even" => (2, 0),

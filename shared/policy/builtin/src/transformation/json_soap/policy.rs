@@ -92,7 +92,7 @@ impl AsyncPolicy for Calls {
         services: &'a Services,
     ) -> Progress<'a> {
         let path = exchange.request.path.info();
-        let Some(call) = self.0.get(path.strip_suffix('/').unwrap_or(path)) else {
+        let Some(call) = self.0.get(path.trim_suffix('/')) else {
             let failure = Failure::new(StatusCode::NOT_FOUND).with_key("SOAP_UNKNOWN_OPERATION");
             return Progress::fail(failure.with_message("No operation has this path"));
         };
@@ -193,7 +193,7 @@ impl Call {
         let input = match query {
             Some(query) => query,
             None if body.is_empty() => json!({}),
-            None => serde_json::from_slice(body.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(body))
+            None => serde_json::from_slice(body.trim_prefix(b"\xEF\xBB\xBF"))
                 .map_err(|error| format!("body: not JSON: {error}"))?,
         };
         let envelope = self.wsdl.encode(self.operation(), input);

@@ -206,9 +206,7 @@ impl Compiler<'_> {
             }
             let segments = path.trim_start_matches('/').split('/');
             let segments = segments.map(|segment| {
-                let name = segment
-                    .strip_prefix('{')
-                    .and_then(|rest| rest.strip_suffix('}'));
+                let name = segment.strip_circumfix('{', '}');
                 match name {
                     Some(name) => Segment::Parameter(name.to_owned()),
                     None => Segment::Literal(segment.to_owned()),
