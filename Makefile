@@ -3,13 +3,16 @@
 .DEFAULT_GOAL := help
 # Tests start servers that Debian installs there, and only root has these directories in its PATH.
 export PATH := $(PATH):/usr/sbin:/sbin
-lint_tools = linters cargo-deny mdbook lychee
+lint_tools = ruff shellcheck cargo-deny mdbook lychee
 test_tools = nextest schemathesis spyne consul kafka brokers mailpit oidc-provider ai-sdks pebble vault kubernetes helm yaml-language-server
 console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate $(1) sh tools/console.sh
 # `$(step) NAME COMMAND` records the result and time of a command for the report that ends a target.
 step = sh tools/step.sh
 # Lets the compiler's allocator use huge pages, because page faults are slow in virtual machines.
 huge_pages = MALLOC_CONF=thp:always,metadata_thp:always
+# Unlike rustc's `-D warnings`, this covers Cargo's warnings about manifests, and compiles nothing again.
+deny_warnings = CARGO_BUILD_WARNINGS=deny
+clippy = $(huge_pages) $(deny_warnings) $(step) clippy cargo clippy --locked --workspace --all-targets --keep-going
 programs = --bin tidegate --bin tidegate-control --bin tidegate-edge --bin tidegate-gateway-controller
 nextest = "$$(sh tools/install.sh nextest)" nextest
 run_tests = $(nextest) run --locked --workspace
@@ -71,7 +74,7 @@ run: run-notice console ## Start a whole system on this machine and print what t
 
 check: setup ## Check format and Clippy, and run the tests that start no program
 	$(step) format cargo fmt --all --check
-	$(huge_pages) $(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings
+	$(clippy)
 	$(step) 'build and run the tests' $(run_tests) --tests --profile check
 	@cargo xtask report
 
@@ -97,7 +100,7 @@ peers: setup build ## Run the tests with slow third-party programs: restarts of 
 	$(step) 'test the comparison' python3 -B -m unittest discover --quiet --start-directory gravitee-comparison
 	@sh tools/install.sh gravitee >/dev/null
 	$(step) 'compare with Gravitee' sh gravitee-comparison/run.sh
-	RUSTDOCFLAGS="-D warnings" $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
+	$(deny_warnings) $(step) rustdoc cargo doc --locked --workspace --no-deps --quiet
 	@cargo xtask report
 
 conformance: setup build ## Run the conformance suite of the Kubernetes Gateway API (root); CONFORMANCE_FLAGS= are further flags of the suite
@@ -109,7 +112,7 @@ conformance: setup build ## Run the conformance suite of the Kubernetes Gateway 
 lint: setup ## Check format, lints, dependencies and the project's own rules; changes nothing
 	$(step) format cargo fmt --all --check
 	@(sh tools/console.sh generate; for tool in $(lint_tools); do sh tools/install.sh $$tool; done) >/dev/null & \
-		$(huge_pages) $(step) clippy cargo clippy --locked --workspace --all-targets -- -D warnings; checked=$$?; \
+		$(clippy); checked=$$?; \
 		wait; exit $$checked
 	$(step) 'lint the scripts' sh tools/lint-scripts.sh
 	$(step) 'lint the console' sh tools/console.sh lint
