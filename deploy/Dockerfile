@@ -1,15 +1,16 @@
 # syntax=docker/dockerfile:1
 # One image with all programs of Tidegate: make image
 
-FROM node:24-slim AS console
+FROM node:26-slim AS console
 WORKDIR /tidegate
 COPY . .
 RUN sh tools/console.sh build
 
-FROM rust:1.95-slim-trixie AS build
+FROM rust:1.100-slim-trixie AS build
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends make >/dev/null
 # For the manual, which `make release` builds.
-RUN cargo install --locked mdbook@0.5.2
+COPY tools/versions.txt /tmp/
+RUN cargo install "mdbook@$(sed -n 's/.*mdbook==//p' /tmp/versions.txt)"
 WORKDIR /tidegate
 COPY . .
 COPY --from=console /tidegate/console/dist console/dist

@@ -8,10 +8,11 @@ cd "$(dirname "$0")/../console"
 if [ -z "${USE_INSTALLED_TOOLS:-}" ] && command -v micromamba >/dev/null 2>&1; then
     PATH="$(sh ../tools/install.sh node):$PATH"
 fi
-found=$(node --version 2>/dev/null || echo v0)
-if [ "$(printf '%s\n' v20.19 "$found" | sort -V | head -n 1)" != v20.19 ] || ! command -v npm >/dev/null 2>&1; then
+wanted=$(sed -n 's/^ *"node": ">=\([0-9]*\)"$/\1/p' package.json)
+found=$(node --print 'process.versions.node.split(".")[0]' 2>/dev/null || echo 0)
+if [ "$found" -lt "$wanted" ] || ! command -v npm >/dev/null 2>&1; then
     [ "$1" = build ] && [ -e dist/index.html ] && exit
-    echo "the web console needs Node.js 20.19 or newer with npm, or micromamba to install them" >&2
+    echo "the web console needs Node.js $wanted or newer with npm, or micromamba to install them" >&2
     [ "$1" = build ]
     exit
 fi

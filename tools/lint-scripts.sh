@@ -1,13 +1,14 @@
 #!/bin/sh
-# Runs ruff, shellcheck and Biome on the Python, shell and `.mjs` files that tools/unlinted-scripts.txt does not list.
-# Installs them from conda-forge if they are missing.
+# Runs ruff, shellcheck and the console's Biome on the Python, shell and `.mjs` files that tools/unlinted-scripts.txt does
+# not list. Installs them if they are missing.
 set -eu
 cd "$(dirname "$0")/.."
-linters=$(sh tools/install.sh linters)
+ruff=$(sh tools/install.sh ruff)
+shellcheck=$(sh tools/install.sh shellcheck)
 
 files() {
     git ls-files --cached --others --exclude-standard "$1" | grep -vxFf tools/unlinted-scripts.txt
 }
-files '*.py' | xargs "$linters/ruff" check --quiet --no-cache
-files '*.sh' | xargs "$linters/shellcheck"
-files '*.mjs' | xargs "$linters/biome" check --error-on-warnings --indent-style=space
+files '*.py' | xargs "$ruff" check --quiet --no-cache
+files '*.sh' | xargs "$shellcheck"
+files '*.mjs' | xargs sh tools/console.sh lint-scripts

@@ -9,11 +9,11 @@ run_npm() {
     PATH="$dependency:$PATH" npm --loglevel=error --no-audit --no-fund --no-update-notifier --ignore-scripts "$@"
 }
 
-# Usage: create_venv FOLDER PACKAGE…
+# Usage: create_venv PYTHON FOLDER PACKAGE…
 create_venv() {
-    folder=$1
-    shift
-    python3 -m venv "$folder"
+    python=$1 folder=$2
+    shift 2
+    "$python" -m venv "$folder"
     "$folder/bin/python" -m pip install --quiet "$@"
 }
 
@@ -29,8 +29,9 @@ install_debian() {
     find . -maxdepth 1 -name '*.deb' -exec dpkg-deb --extract {} . \; -delete
 }
 
+# A tool that cannot run on the machine's Python needs another one.
 install_pip() {
-    create_venv "$prefix" "$@"
+    create_venv "${dependency:-python3}" "$prefix" "$@"
 }
 
 install_cargo() {
@@ -52,7 +53,7 @@ install_go_project() {
     "$dependency" build -C "$name" -gcflags='github.com/...=-N -l' -o "$prefix/$path" .
 }
 
-# Adds a script that runs the program on the pinned Node.js, because Debian's is too old.
+# Adds a script that runs the program on the pinned Node.js.
 install_npm() {
     run_npm install --prefix "$prefix" "$@"
     printf '#!/bin/sh\nexec "%s" "%s" "$@"\n' "$dependency/node" "$prefix/node_modules/.bin/$name" >"$prefix/$path"
@@ -121,12 +122,12 @@ install_kafka() {
     install_maven_project
     cp kafka/package.json "$prefix"
     npm install --silent --no-audit --no-fund --prefix "$prefix"
-    create_venv "$prefix/python" --requirement kafka/requirements.txt
+    create_venv python3 "$prefix/python" --requirement kafka/requirements.txt
 }
 
 # The client's own tests in test/, from its source distribution, and python/ to run them.
 install_kafka_python() {
-    create_venv "$prefix/python" "$@"
+    create_venv python3 "$prefix/python" "$@"
     "$prefix/python/bin/python" -m pip download --quiet --no-deps --no-binary kafka-python --dest "$prefix" "$1"
     tar -xzf "$prefix"/kafka*.tar.gz -C "$prefix" --strip-components=1 --wildcards '*/test/*'
     # The distribution lacks these two files. The stub keeps the tests from starting brokers of their own.
@@ -148,7 +149,7 @@ install_keycloak() {
 }
 
 install_llama() {
-    install_pip "$@"
+    create_venv python3 "$prefix" "$@"
     "$prefix/bin/python" llama/model.py "$prefix/model.gguf"
     ln -s "$dependency" "$prefix/llama-server"
 }

@@ -6,9 +6,9 @@ import sys
 from functools import cache
 from importlib import import_module
 from pathlib import Path
-from typing import get_args
+from typing import get_args, get_type_hints
 
-from typing_extensions import get_type_hints, is_typeddict
+from typing_extensions import is_typeddict
 
 # The modules that declare the body of each served route.
 REQUESTS = {

@@ -61,7 +61,7 @@ async function spend(seed) {
   async function run(agent, index) {
     const source = prompts(`${seed} ${index}`, index >= agents.length / 2);
     let prompt = source.next().value;
-    for (let attempt = index; Math.min(...denials) < urls.length; ) {
+    for (let attempt = index; Math.min(...denials) < urls.length;) {
       if (denials[index] > 0) await setTimeout(PAUSE_MS);
       if (denials[index] >= urls.length) continue;
       assert.ok(attempt < ATTEMPTS_MAX, "the budget does not end");

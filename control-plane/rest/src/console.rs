@@ -25,7 +25,7 @@ const MANUAL_POLICY: &str = "default-src 'self'; script-src 'self' 'unsafe-inlin
                              img-src 'self' data:; connect-src 'none'; object-src 'none'; form-action 'none'; \
                              frame-ancestors 'none'";
 const NO_CONSOLE: &str = "This program was built without the web console and the portal.\n\n\
-                          To add them, install Node.js 20.19 or newer. Then run `cargo install --force` again, or in a \
+                          To add them, install Node.js 26 or newer. Then run `cargo install --force` again, or in a \
                           checkout `make console` and a new build.\n";
 const NO_MANUAL: &str = "This program was built without the manual.\n\n\
                          To add it, run `cargo install mdbook`. Then run `cargo install --force` again, or in a checkout \
