@@ -20,12 +20,12 @@ pub(crate) fn run(root: &Path) -> anyhow::Result<()> {
     violations.extend(fields::check(root, &sources)?);
     let members = metadata(root, &["--no-deps"])?;
     violations.extend(dependencies::check(&members));
-    violations.extend(unused_dependencies::check(root, &members, &sources)?);
     let workspace = feature_tree(root, &["--workspace", "--exclude", "tidegate-fuzz"])?;
     let hack = feature_tree(root, &["--package", features::HACK])?;
     violations.extend(features::check(&members, &workspace, &hack));
     let deny = fs::read_to_string(root.join("deny.toml")).context("cannot read deny.toml")?;
     let graph = metadata(root, &[])?;
+    violations.extend(unused_dependencies::check(root, &graph, &sources)?);
     violations.extend(third_party::check(&graph, &built(root)?, &deny)?);
     violations.extend(policies::check(root)?);
     violations.extend(monitoring::check(root)?);

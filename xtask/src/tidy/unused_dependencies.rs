@@ -1,4 +1,7 @@
-//! Finds dev-dependencies that are declared but not used. Cargo reports the other kinds itself.
+//! Finds the unused dependencies that Cargo does not report.
+//!
+//! Cargo skips dev-dependencies, and any crate that is also an indirect dependency. Through `workspace-hack`, every
+//! third-party crate is one.
 
 use std::{
     fs,
@@ -9,14 +12,20 @@ use anyhow::Context as _;
 
 use super::{features::HACK, metadata::Metadata};
 
-/// Checks that the sources of each of the `members` name its dev-dependencies.
+/// Checks that each member's sources name its dependencies. `metadata` is the output of `cargo metadata` with the
+/// resolved graph.
 pub(super) fn check(
     root: &Path,
-    members: &Metadata,
+    metadata: &Metadata,
     sources: &[PathBuf],
 ) -> anyhow::Result<Vec<String>> {
     let mut problems = Vec::new();
-    for package in &members.packages {
+    let graph = metadata.resolve.as_ref().context("no resolved graph")?;
+    let members = metadata
+        .packages
+        .iter()
+        .filter(|package| package.source.is_none());
+    for package in members.filter(|package| package.name != HACK) {
         let manifest = &package.manifest_path;
         let folder = Path::new(manifest).parent().context("no package folder")?;
         let mut code = String::new();
@@ -25,10 +34,15 @@ pub(super) fn check(
                 code.push_str(&fs::read_to_string(path)?);
             }
         }
-        for dependency in &package.dependencies {
-            let name = dependency.rename.as_ref().unwrap_or(&dependency.name);
-            let is_checked = dependency.kind.as_deref() == Some("dev") && name != HACK;
-            if is_checked && !mentions(&code, &name.replace('-', "_")) {
+        let node = graph
+            .nodes
+            .iter()
+            .find(|node| node.id == package.id)
+            .context("a member is missing from the resolved graph")?;
+        let generates_code = folder.join("build.rs").exists();
+        let names = node.deps.iter().map(|import| import.name.as_str());
+        for name in names.filter(|name| name.replace('_', "-") != HACK) {
+            if !generates_code && !mentions(&code, name) {
                 problems.push(format!("{manifest}: {name} is not used"));
             }
         }
