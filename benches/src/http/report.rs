@@ -79,7 +79,8 @@ fn cpu(measured: &Measurement) -> f64 {
 
 /// Prints the table of a partial run.
 pub(super) fn print(all: &[Results]) -> anyhow::Result<()> {
-    Ok(write!(io::stdout().lock(), "{}", table(all)?)?)
+    let run_info = page::run_info()?;
+    Ok(write!(io::stdout(), "On {run_info}.\n\n{}", table(all)?)?)
 }
 
 /// Prints the results, and writes them into `results.md` and the chart.
