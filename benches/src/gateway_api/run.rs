@@ -34,7 +34,8 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
-    let (programs, routes) = (programs::folder()?, arguments.routes);
+    let programs = programs::folder()?;
+    let routes = arguments.routes;
     if let Some(contender) = arguments.inside {
         return TestCluster::run(&images(contender, &programs)?, |cluster| {
             cluster.sh(&GatewayApi::installed()?.crd_script(Channel::Standard))?;

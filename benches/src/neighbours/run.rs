@@ -38,7 +38,8 @@ pub(crate) struct Arguments {
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     let (_, files_max) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, files_max, files_max)?;
-    let (programs, scale) = (programs::folder()?, arguments.scale);
+    let programs = programs::folder()?;
+    let scale = arguments.scale;
     let other = arguments
         .other_edge
         .as_deref()
