@@ -5,7 +5,6 @@ mod args;
 mod commands;
 mod connection;
 mod failure;
-mod field_aliases;
 mod output;
 mod password;
 mod private_file;
@@ -60,12 +59,6 @@ fn runtime() -> Result<Runtime, Failure> {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
-    use tidegate_testkit::released;
-
-    #[test]
-    fn the_released_command_line_is_kept() -> anyhow::Result<()> {
-        released::check("tidegate", released::command_line(super::Cli::command()))
-    }
 
     #[test]
     fn the_reference_page_is_current() -> anyhow::Result<()> {

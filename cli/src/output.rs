@@ -11,7 +11,6 @@ use serde_json::{Value, json};
 use crate::{
     args::{Format, Global},
     failure::Failure,
-    field_aliases,
 };
 
 /// A table column: its heading, the JSON field it shows, and whether only `-o wide` shows it.
@@ -97,11 +96,7 @@ fn print(format: Format, value: &Value) -> Result<(), Failure> {
             let yaml = tidegate_model::document::to_yaml(value);
             line(yaml.trim_suffix('\n'))
         }
-        Format::Table | Format::Wide => {
-            let mut value = value.clone();
-            field_aliases::hide_released(&mut value);
-            line(&fields(&value))
-        }
+        Format::Table | Format::Wide => line(&fields(value)),
     }
 }
 

@@ -65,8 +65,7 @@ spec:
             - name: TIDEGATE_TRUSTED_PROXIES
               value: ""
             # Tells backends the client's address, and the scheme, host and port that it has called.
-            # This is the older name of TIDEGATE_FORWARDED_HEADERS, so that a patch with either name replaces the value.
-            - name: TIDEGATE_FORWARDED_FIELDS
+            - name: TIDEGATE_FORWARDED_HEADERS
               value: x-forwarded-for,x-forwarded-proto,x-forwarded-host,x-forwarded-port
             # Other API servers to which discovery may send a token file. Without this, an API can send the pod's token anywhere.
             - name: TIDEGATE_DISCOVERY_TOKEN_URLS

@@ -49,17 +49,8 @@ fn start(command_line: CommandLine) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
-    use tidegate_testkit::released;
 
     use super::*;
-
-    #[test]
-    fn released_command_line_is_unchanged() -> anyhow::Result<()> {
-        released::check(
-            "tidegate-gateway-controller",
-            released::command_line(CommandLine::command()),
-        )
-    }
 
     #[test]
     fn the_reference_page_is_current() -> anyhow::Result<()> {

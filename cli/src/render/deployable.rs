@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 use tidegate_proto::admin::v1 as pb;
 
 use super::resources::{sorted, strip_enum_prefix, text};
-use crate::{field_aliases, timestamp};
+use crate::timestamp;
 
 /// The name of a kind of asset.
 pub(crate) fn asset_kind(kind: pb::AssetKind) -> &'static str {
@@ -167,8 +167,8 @@ struct Deployment<'a> {
     revision: u64,
     rollback_of: Option<u64>,
     current: bool,
-    refused_by: Vec<&'a String>,
-    refusals: Vec<Value>,
+    rejected_by: Vec<&'a String>,
+    rejections: Vec<Value>,
     rolling_out: bool,
     withdrawn_reason: Option<&'a str>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -176,7 +176,7 @@ struct Deployment<'a> {
 }
 
 pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
-    field_aliases::add(json!(Deployment {
+    json!(Deployment {
         number: deployment.number,
         label: &deployment.label,
         message: &deployment.message,
@@ -185,12 +185,12 @@ pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
         revision: deployment.revision,
         rollback_of: (deployment.rollback_of != 0).then_some(deployment.rollback_of),
         current: deployment.current,
-        refused_by: deployment
+        rejected_by: deployment
             .refusals
             .iter()
-            .map(|refusal| &refusal.edge_id)
+            .map(|rejection| &rejection.edge_id)
             .collect(),
-        refusals: deployment.refusals.iter().map(rejection).collect(),
+        rejections: deployment.refusals.iter().map(rejection).collect(),
         rolling_out: deployment.rolling_out,
         withdrawn_reason: text(&deployment.withdrawn_reason),
         notices: deployment
@@ -198,7 +198,7 @@ pub(crate) fn deployment(deployment: &pb::Deployment) -> Value {
             .iter()
             .map(super::notices::value)
             .collect()
-    }))
+    })
 }
 
 fn rejection(rejection: &pb::EdgeRefusal) -> Value {

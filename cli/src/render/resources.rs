@@ -8,7 +8,6 @@ use tidegate_proto::{admin::v1 as pb, report::v1 as report};
 
 use super::deployable::deployment;
 use crate::{
-    field_aliases,
     output::{Column, column, merge, wide},
     timestamp,
 };
@@ -43,9 +42,9 @@ pub(crate) const DEPLOYMENT_COLUMNS: &[Column] = &[
     column("AUTHOR", "author"),
     column("CREATED", "createdAt"),
     column("MESSAGE", "message"),
-    column("REFUSED BY", "refusedBy"),
+    column("REFUSED BY", "rejectedBy"),
     wide("ROLLBACK OF", "rollbackOf"),
-    wide("REFUSALS", "refusals"),
+    wide("REFUSALS", "rejections"),
 ];
 
 pub(crate) const APPLICATION_COLUMNS: &[Column] = &[
@@ -83,8 +82,8 @@ pub(crate) const EDGE_COLUMNS: &[Column] = &[
     column("LAG", "lag"),
     column("STATE", "state"),
     column("VERSION", "version"),
-    column("REFUSED AT", "lastRefusalAt"),
-    column("LAST REFUSAL", "lastRefusal"),
+    column("REFUSED AT", "lastRejectionAt"),
+    column("LAST REFUSAL", "lastRejection"),
     wide("NODE", "nodeId"),
     wide("LAST SEEN", "lastSeenAt"),
     wide("ENVIRONMENT", "environment"),
@@ -219,7 +218,7 @@ pub(crate) fn key(key: &pb::ApiKey) -> Value {
 }
 
 pub(crate) fn edge(edge: &pb::Edge) -> Value {
-    field_aliases::add(json!({
+    json!({
         "id": edge.id,
         "connected": edge.connected,
         // Nodes of older releases report none.
@@ -229,8 +228,8 @@ pub(crate) fn edge(edge: &pb::Edge) -> Value {
         "tags": edge.tags,
         "revision": edge.revision,
         "lag": edge.lag,
-        "lastRefusal": text(&edge.last_refusal),
-        "lastRefusalAt": timestamp::to_text(edge.last_refusal_ms),
+        "lastRejection": text(&edge.last_refusal),
+        "lastRejectionAt": timestamp::to_text(edge.last_refusal_ms),
         "trustsAllClients": edge.trusts_all_clients,
         "nodeId": edge.node_id,
         "relay": text(&edge.relay),
@@ -239,8 +238,8 @@ pub(crate) fn edge(edge: &pb::Edge) -> Value {
         "lastSeenAt": timestamp::to_text(edge.last_seen_ms),
         "addresses": sorted(&edge.addresses, |value| json!(value)),
         "alarms": sorted(&edge.alarms, |value| json!(value)),
-        "refusals": edge.refusals.iter().map(object_rejection).collect::<Vec<_>>(),
-    }))
+        "rejections": edge.refusals.iter().map(object_rejection).collect::<Vec<_>>(),
+    })
 }
 
 #[derive(Serialize)]
@@ -257,7 +256,7 @@ struct EdgeHealth<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     secrets_unlocked: Option<u32>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    unanswered: Option<&'a str>,
+    query_error: Option<&'a str>,
 }
 
 /// An edge with the health of its endpoints and secrets, which are null if the edge did not respond.
@@ -271,9 +270,9 @@ pub(crate) fn described_edge(edge: &pb::Edge) -> Value {
         secrets: secrets.map(|all| all.secrets.iter().map(secret).collect()),
         secrets_omitted: secrets.map(|all| all.omitted).filter(|count| *count > 0),
         secrets_unlocked: secrets.map(|all| all.unlocked).filter(|count| *count > 0),
-        unanswered: text(&edge.unanswered),
+        query_error: text(&edge.unanswered),
     };
-    field_aliases::add(merge(self::edge(edge), health))
+    merge(self::edge(edge), health)
 }
 
 fn secret(secret: &report::SecretStatus) -> Value {
@@ -313,18 +312,18 @@ fn ejection(ejected: &report::EjectedEndpoint) -> Value {
 }
 
 fn discovered_group(group: &report::DiscoveredGroup) -> Value {
-    field_aliases::add(json!({
+    json!({
         "api": group.api_name,
         "apiId": group.api_id,
         "group": group.group,
         "source": group.source,
         "status": group.status,
         "lastError": text(&group.last_error),
-        "answers": group.answers,
+        "responses": group.answers,
         "failures": group.failures,
         "found": group.found,
         "addresses": group.addresses,
-    }))
+    })
 }
 
 fn object_rejection(rejection: &pb::ObjectRefusal) -> Value {

@@ -5,7 +5,6 @@ mod bootstrap;
 mod config;
 mod health;
 mod join_client;
-mod log_aliases;
 mod metrics;
 mod node;
 mod peer_service;
@@ -89,6 +88,7 @@ fn main() -> ExitCode {
 }
 
 fn start(arguments: Arguments) -> anyhow::Result<()> {
+    tidegate_input::reject_renamed_variables()?;
     if let Some(task) = arguments.task {
         return run_task(task);
     }
@@ -107,14 +107,7 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
         nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM)
             .context("cannot bind this process to its parent")?;
     }
-    tidegate_telemetry::init_with_aliases(
-        config.log_format,
-        LOG_FILTER,
-        &log_aliases::all()
-            .iter()
-            .map(|(old, new)| (*old, new.as_str()))
-            .collect::<Vec<_>>(),
-    )?;
+    tidegate_telemetry::init(config.log_format, LOG_FILTER)?;
     let (running, flags, file) = (config.clone(), arguments.settings, arguments.config);
     tidegate_telemetry::reload::on_hangup(move || running.reload(&flags, file.as_deref()))
         .context("cannot listen for signals")?;
@@ -139,14 +132,7 @@ fn run_task(task: Task) -> anyhow::Result<()> {
 }
 
 fn run_job(job: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
-    tidegate_telemetry::init_with_aliases(
-        LogFormat::default(),
-        "warn,tidegate_control::setup=info",
-        &log_aliases::all()
-            .iter()
-            .map(|(old, new)| (*old, new.as_str()))
-            .collect::<Vec<_>>(),
-    )?;
+    tidegate_telemetry::init(LogFormat::default(), "warn,tidegate_control::setup=info")?;
     runtime()?.block_on(job)
 }
 
@@ -162,7 +148,6 @@ fn runtime() -> anyhow::Result<Runtime> {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
-    use tidegate_testkit::released;
 
     use super::*;
 
@@ -176,14 +161,6 @@ mod tests {
         let parsed = Arguments::try_parse_from(["tidegate-control", "--grpc", "7400"]);
         let rejection = parsed.unwrap_err().to_string();
         assert!(rejection.contains("such as 127.0.0.1:7400"), "{rejection}");
-    }
-
-    #[test]
-    fn released_command_line_is_compatible() -> anyhow::Result<()> {
-        released::check(
-            "tidegate-control",
-            released::command_line(Arguments::command()),
-        )
     }
 
     #[test]

@@ -328,11 +328,11 @@ fn encode_connections(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Resul
     let closed = apis.iter().flat_map(|(id, cells)| {
         let close_reasons = CloseReason::ALL.iter().zip(&cells.close_reasons);
         close_reasons.map(move |(reason, count)| {
-            let labels = vec![("api", id.as_str()), ("ending", reason.as_str())];
+            let labels = vec![("api", id.as_str()), ("reason", reason.as_str())];
             (labels, load(count))
         })
     });
-    counters(encoder, names::EDGE_KAFKA_ENDED, help, closed)
+    counters(encoder, names::EDGE_KAFKA_CLOSED, help, closed)
 }
 
 fn encode_requests(encoder: &mut DescriptorEncoder<'_>, apis: &Apis) -> Result<(), Error> {
@@ -510,7 +510,7 @@ impl Collector for KafkaMetrics {
         let help = "Connections of Kafka clients rejected before routing, by reason";
         let rejected = REASONS.iter().zip(&self.0.rejected);
         let rejected = rejected.map(|(reason, count)| (vec![("reason", *reason)], load(count)));
-        counters(&mut encoder, names::EDGE_KAFKA_REFUSED, help, rejected)?;
+        counters(&mut encoder, names::EDGE_KAFKA_REJECTED, help, rejected)?;
         let dropped = load(&self.0.dropped);
         encoder
             .encode_descriptor(

@@ -114,6 +114,7 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
     if arguments.sandbox {
         return sandbox::serve();
     }
+    tidegate_input::reject_renamed_variables()?;
     let raw = config::merge(arguments.settings, arguments.config.as_deref())?;
     if !arguments.check_config {
         tidegate_telemetry::init(config::log_format(&raw)?, "info")?;
@@ -142,15 +143,6 @@ fn start(arguments: Arguments) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use clap::CommandFactory as _;
-    use tidegate_testkit::released;
-
-    #[test]
-    fn released_command_line_is_unchanged() -> anyhow::Result<()> {
-        released::check(
-            "tidegate-edge",
-            released::command_line(super::Arguments::command()),
-        )
-    }
 
     #[test]
     fn the_reference_page_is_current() -> anyhow::Result<()> {

@@ -229,12 +229,12 @@ fn spawn_background_tasks(
             certificates.watch_files(Arc::clone(&local.state)),
         );
     }
-    if !config.probation.is_zero() {
-        let mark_stable = mark_stable::run(Arc::clone(local), config.probation);
+    if !config.stable_after.is_zero() {
+        let mark_stable = mark_stable::run(Arc::clone(local), config.stable_after);
         tasks.spawn("probation", mark_stable);
     }
     if local.activation.has_quarantine() {
-        let retry = sync_client::retry_quarantined(Arc::clone(local), config.probation);
+        let retry = sync_client::retry_quarantined(Arc::clone(local), config.stable_after);
         tasks.spawn("quarantine retry", retry);
     }
     let budgets = local.activation.data_planes().budgets.clone();
@@ -476,7 +476,7 @@ fn with_token_region(config: &Config, member: &Membership) -> Config {
 
 /// Starts crash tracking: from here on a configuration may crash the process.
 fn begin_probation(config: &Config, mut cache: Cache, state: &NodeState) -> Cache {
-    if config.probation.is_zero() {
+    if config.stable_after.is_zero() {
         return cache;
     }
     if let Err(error) = cache.begin() {

@@ -224,7 +224,7 @@ impl Collector for TcpMetrics {
             ConstGauge::new(open).encode(family.encode_family(&labels)?)?;
         }
         let mut family = encoder.encode_descriptor(
-            names::EDGE_TCP_ENDED,
+            names::EDGE_TCP_CLOSED,
             "Routed TCP connections that have closed, by API and close reason",
             None,
             MetricType::Counter,
@@ -233,14 +233,14 @@ impl Collector for TcpMetrics {
             for (close_reason, count) in CLOSE_REASONS.iter().zip(&counters.close_reasons) {
                 let count = count.load(Ordering::Relaxed);
                 if count > 0 {
-                    let labels = [("api", id.as_str()), ("ending", *close_reason)];
+                    let labels = [("api", id.as_str()), ("reason", *close_reason)];
                     let mut family = family.encode_family(&labels)?;
                     family.encode_counter::<NoLabelSet, _, u64>(&count, None)?;
                 }
             }
         }
         let mut family = encoder.encode_descriptor(
-            names::EDGE_TCP_REFUSED,
+            names::EDGE_TCP_REJECTED,
             "Rejected TCP client connections, by reason",
             None,
             MetricType::Counter,

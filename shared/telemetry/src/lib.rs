@@ -16,4 +16,4 @@ pub mod simulation;
 pub mod tasks;
 pub mod watchdog;
 
-pub use logging::{LogFormat, LoggingError, init, init_with_aliases};
+pub use logging::{LogFormat, LoggingError, init};

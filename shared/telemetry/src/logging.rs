@@ -81,25 +81,10 @@ impl FromStr for LogFormat {
 /// # Errors
 /// Fails if the filter does not parse or a subscriber exists already.
 pub fn init(format: LogFormat, default_filter: &str) -> Result<(), LoggingError> {
-    init_with_aliases(format, default_filter, &[])
-}
-
-/// Like [`init`], for a program whose modules have moved since a release. A directive for the first target of a pair in
-/// `aliases` also applies to the second.
-///
-/// # Errors
-/// Fails if the filter does not parse or a subscriber is already installed.
-pub fn init_with_aliases(
-    format: LogFormat,
-    default_filter: &str,
-    aliases: &[(&str, &str)],
-) -> Result<(), LoggingError> {
     let filter = std::env::var(FILTER_VARIABLE).unwrap_or_else(|_| default_filter.to_owned());
-    let filter = EnvFilter::try_new(expand_aliases(&filter, aliases)).map_err(|source| {
-        LoggingError::InvalidFilter {
-            filter: filter.clone(),
-            source,
-        }
+    let filter = EnvFilter::try_new(&filter).map_err(|source| LoggingError::InvalidFilter {
+        filter: filter.clone(),
+        source,
     })?;
     let is_allowed = |target: &str| !SILENCED_TARGETS.iter().any(|name| target.starts_with(name));
     let registry = tracing_subscriber::registry()
@@ -177,35 +162,5 @@ impl Write for MaskedStderr {
 
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
-    }
-}
-
-fn expand_aliases(filter: &str, aliases: &[(&str, &str)]) -> String {
-    let aliased = filter.split(',').flat_map(|directive| {
-        aliases
-            .iter()
-            .filter_map(move |(old, new)| Some(format!("{new}{},", directive.strip_prefix(old)?)))
-    });
-    // The later of two directives for one target wins, so the given ones come last.
-    aliased.chain([filter.to_owned()]).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_directive_for_a_moved_module_also_selects_its_new_path() {
-        let aliases = [("app::sync", "app_sync"), ("app::sync", "app_views")];
-        for (filter, expected) in [
-            ("info,app=debug", "info,app=debug"),
-            ("app::sync", "app_sync,app_views,app::sync"),
-            (
-                "warn,app::sync::stream=off",
-                "app_sync::stream=off,app_views::stream=off,warn,app::sync::stream=off",
-            ),
-        ] {
-            assert_eq!(expand_aliases(filter, &aliases), expected);
-        }
     }
 }

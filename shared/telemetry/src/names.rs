@@ -76,10 +76,7 @@ pub const EDGE_ENDPOINT_EJECTED: &str = "tidegate_edge_endpoint_ejected";
 pub const EDGE_DISCOVERY_ENDPOINTS: &str = "tidegate_edge_discovery_endpoints";
 /// 1 while the source of a discovered group responds, by API, group and kind of source.
 /// Series: gauge by `api`, `group`, `source`.
-pub const EDGE_DISCOVERY_CURRENT: &str = "tidegate_edge_discovery_current";
-/// Standard name of `tidegate_edge_discovery_current`.
-/// Series: gauge by `api`, `group`, `source`.
-pub const EDGE_DISCOVERY_CURRENT_ALIAS: &str = "tidegate_edge_discovery_up";
+pub const EDGE_DISCOVERY_UP: &str = "tidegate_edge_discovery_up";
 /// Failures of the source of a discovered group, by API, group and kind of source.
 /// Series: counter by `api`, `group`, `source`.
 pub const EDGE_DISCOVERY_FAILURES: &str = "tidegate_edge_discovery_failures";
@@ -116,16 +113,10 @@ pub const EDGE_ANALYTICS_BUFFER_BYTES: &str = "tidegate_edge_analytics_buffer_by
 pub const EDGE_SNAPSHOT_REVISION: &str = "tidegate_edge_snapshot_revision";
 /// Views rejected as a whole, by code.
 /// Series: counter by `code`.
-pub const EDGE_SYNC_REJECTIONS: &str = "tidegate_edge_sync_refusals";
-/// Standard name of `tidegate_edge_sync_refusals`.
-/// Series: counter by `code`.
-pub const EDGE_SYNC_REJECTIONS_ALIAS: &str = "tidegate_edge_sync_rejections";
+pub const EDGE_SYNC_REJECTIONS: &str = "tidegate_edge_sync_rejections";
 /// Objects the edge could not use.
 /// Series: gauge.
 pub const EDGE_SYNC_OBJECTS_REFUSED: &str = "tidegate_edge_sync_objects_refused";
-/// Standard name of `tidegate_edge_sync_objects_refused`.
-/// Series: gauge.
-pub const EDGE_SYNC_OBJECTS_REFUSED_ALIAS: &str = "tidegate_edge_sync_objects_rejected";
 /// 1 while the stream to the control plane is up.
 /// Series: gauge.
 pub const EDGE_SYNC_CONNECTED: &str = "tidegate_edge_sync_connected";
@@ -153,10 +144,7 @@ pub const EDGE_QUOTA_WAITS: &str = "tidegate_edge_quota_waits";
 /// Those of them whose counter exceeded the counter limit: this edge enforces their limit locally,
 /// or rejects them.
 /// Series: counter.
-pub const EDGE_QUOTA_CROWDED: &str = "tidegate_edge_quota_crowded";
-/// Standard name of `tidegate_edge_quota_crowded`.
-/// Series: counter.
-pub const EDGE_QUOTA_CROWDED_ALIAS: &str = "tidegate_edge_quota_overflow";
+pub const EDGE_QUOTA_OVERFLOW: &str = "tidegate_edge_quota_overflow";
 /// Tokens of shared limits leased to this edge and returned by it, by direction.
 /// Series: counter by `direction`.
 pub const EDGE_QUOTA_TOKENS: &str = "tidegate_edge_quota_tokens";
@@ -165,16 +153,10 @@ pub const EDGE_QUOTA_TOKENS: &str = "tidegate_edge_quota_tokens";
 pub const EDGE_QUOTA_COUNTERS: &str = "tidegate_edge_quota_counters";
 /// 1 while an owner of shared limits can be reached, by node.
 /// Series: gauge by `node`.
-pub const EDGE_QUOTA_OWNER_REACHED: &str = "tidegate_edge_quota_owner_reached";
-/// Standard name of `tidegate_edge_quota_owner_reached`.
-/// Series: gauge by `node`.
-pub const EDGE_QUOTA_OWNER_REACHED_ALIAS: &str = "tidegate_edge_quota_owner_up";
+pub const EDGE_QUOTA_OWNER_UP: &str = "tidegate_edge_quota_owner_up";
 /// Time since the last response from an owner of shared limits, by node.
 /// Series: gauge by `node`.
-pub const EDGE_QUOTA_RESPONSE_AGE: &str = "tidegate_edge_quota_answer_age_seconds";
-/// Standard name of `tidegate_edge_quota_answer_age_seconds`.
-/// Series: gauge by `node`.
-pub const EDGE_QUOTA_RESPONSE_AGE_ALIAS: &str = "tidegate_edge_quota_response_age_seconds";
+pub const EDGE_QUOTA_RESPONSE_AGE: &str = "tidegate_edge_quota_response_age_seconds";
 /// Access-log records dropped because the writer was behind.
 /// Series: counter.
 pub const EDGE_ACCESS_LOG_DROPPED: &str = "tidegate_edge_access_log_dropped";
@@ -185,17 +167,11 @@ pub const EDGE_LOG_DROPPED: &str = "tidegate_edge_log_dropped_lines";
 /// Series: gauge by `api`.
 pub const EDGE_TCP_CONNECTIONS: &str = "tidegate_edge_tcp_connections";
 /// Closed TCP connections that were routed to an API, by API and close reason.
-/// Series: counter by `api`, `ending`.
-pub const EDGE_TCP_ENDED: &str = "tidegate_edge_tcp_ended";
-/// Standard name of `tidegate_edge_tcp_ended`, with the label `reason` for `ending`.
 /// Series: counter by `api`, `reason`.
-pub const EDGE_TCP_ENDED_ALIAS: &str = "tidegate_edge_tcp_closed";
+pub const EDGE_TCP_CLOSED: &str = "tidegate_edge_tcp_closed";
 /// Rejected or failed TCP client connections, by reason.
 /// Series: counter by `reason`.
-pub const EDGE_TCP_REFUSED: &str = "tidegate_edge_tcp_refused";
-/// Standard name of `tidegate_edge_tcp_refused`.
-/// Series: counter by `reason`.
-pub const EDGE_TCP_REFUSED_ALIAS: &str = "tidegate_edge_tcp_rejected";
+pub const EDGE_TCP_REJECTED: &str = "tidegate_edge_tcp_rejected";
 /// Bytes proxied by closed TCP connections, by API and receiver.
 /// Series: counter by `api`, `to`.
 pub const EDGE_TCP_BYTES: &str = "tidegate_edge_tcp_bytes";
@@ -228,17 +204,11 @@ pub const EDGE_MESSAGE_SUBSCRIBERS: &str = "tidegate_edge_message_subscribers";
 /// Series: gauge by `api`.
 pub const EDGE_KAFKA_CONNECTIONS: &str = "tidegate_edge_kafka_connections";
 /// Closed Kafka client connections that were routed to an API, by API and close reason.
-/// Series: counter by `api`, `ending`.
-pub const EDGE_KAFKA_ENDED: &str = "tidegate_edge_kafka_ended";
-/// Standard name of `tidegate_edge_kafka_ended`, with the label `reason` for `ending`.
 /// Series: counter by `api`, `reason`.
-pub const EDGE_KAFKA_ENDED_ALIAS: &str = "tidegate_edge_kafka_closed";
+pub const EDGE_KAFKA_CLOSED: &str = "tidegate_edge_kafka_closed";
 /// Rejected or failed Kafka client connections, by reason.
 /// Series: counter by `reason`.
-pub const EDGE_KAFKA_REFUSED: &str = "tidegate_edge_kafka_refused";
-/// Standard name of `tidegate_edge_kafka_refused`.
-/// Series: counter by `reason`.
-pub const EDGE_KAFKA_REFUSED_ALIAS: &str = "tidegate_edge_kafka_rejected";
+pub const EDGE_KAFKA_REJECTED: &str = "tidegate_edge_kafka_rejected";
 /// Requests of Kafka clients, by API and kind.
 /// Series: counter by `api`, `request`.
 pub const EDGE_KAFKA_REQUESTS: &str = "tidegate_edge_kafka_requests";

@@ -107,21 +107,12 @@ fn write_argument(argument: &clap::Arg, defaults: &Value, page: &mut String) -> 
         .get_short()
         .map(|short| format!("`-{short}`, "))
         .unwrap_or_default();
-    // A renamed setting has its released name as an alias, and is serialised under that name.
-    let released = argument.get_visible_aliases().into_iter().flatten().next();
     let name = argument.get_id().as_str().replace('_', "-");
-    let variable = match (argument.get_env(), released) {
-        (None, _) => String::new(),
-        (Some(variable), None) => format!("<br>`{}`", variable.display()),
-        (Some(_), Some(_)) => format!(
-            "<br>`TIDEGATE_{}`",
-            argument.get_id().as_str().to_uppercase()
-        ),
-    };
-    let default = match defaults
-        .get(&name)
-        .unwrap_or(&defaults[released.unwrap_or_default()])
-    {
+    let variable = argument
+        .get_env()
+        .map(|variable| format!("<br>`{}`", variable.display()))
+        .unwrap_or_default();
+    let default = match &defaults[&name] {
         _ if argument.is_required_set() => "required".to_owned(),
         Value::Null => argument
             .get_default_values()

@@ -20,7 +20,7 @@ fn node(system: &System, edge: usize) -> anyhow::Result<Value> {
 }
 
 fn certificate_expiry(system: &System, edge: usize) -> anyhow::Result<i64> {
-    node(system, edge)?["certificateEnd"]
+    node(system, edge)?["certificateExpiry"]
         .as_i64()
         .context("it has a certificate")
 }
@@ -41,7 +41,7 @@ fn deploy(system: &System, name: &str, upstream: &Upstream, edges: &[usize]) -> 
 #[test]
 fn certificates_renew_without_disruption() -> anyhow::Result<()> {
     let life = format!("{LIFE_SECONDS}s");
-    let life = [("TIDEGATE_CERTIFICATE_LIFE", life.as_str())];
+    let life = [("TIDEGATE_CERTIFICATE_LIFETIME", life.as_str())];
     let system = System::start_with(&TIDEGATE, &["--nodes", "3", "--no-sample"], &life)?;
     let upstream = Upstream::start("steady")?;
     deploy(&system, "Steady", &upstream, &[0])?;

@@ -28,7 +28,7 @@ fn a_first_start_serves_the_sample_and_says_how_to_use_it(system: &System) -> an
     assert_eq!(edges[0]["id"], "edge-1");
     assert_eq!(edges[0]["region"], "local");
     assert_eq!(edges[0]["lag"], 0);
-    assert!(edges[0]["lastRefusal"].is_null());
+    assert!(edges[0]["lastRejection"].is_null());
 
     let banner = std::fs::read_to_string(system.data_dir().join("dev.log"))?;
     assert!(banner.contains("Tidegate is ready."), "{banner}");

@@ -102,7 +102,7 @@ fn every_node_knows_the_health_of_the_endpoints_of_an_edge() -> anyhow::Result<(
     system.kill("edge-1")?;
     let gone = system.json(&["edges", "describe", "edge-1"])?;
     assert_eq!(gone["endpoints"], Value::Null, "{gone}");
-    assert_eq!(gone["unanswered"], "it is not connected", "{gone}");
+    assert_eq!(gone["queryError"], "it is not connected", "{gone}");
     Ok(())
 }
 

@@ -31,7 +31,7 @@ fn a_new_edge_serves_the_last_accepted_version() -> anyhow::Result<()> {
     deploy_rejected(&system, &shop(REJECTED_STEP))?;
     let late = join(&system, "late", &[])?;
     serves(late, "second")?;
-    assert_eq!(listed(&system, "late")?["refusals"][0]["name"], "Shop");
+    assert_eq!(listed(&system, "late")?["rejections"][0]["name"], "Shop");
 
     // An edge that only ever ran the fallback passes it on after the next rejected deployment.
     system.kill("edge-1")?;
@@ -82,7 +82,7 @@ fn a_new_edge_runs_the_last_accepted_group_and_organization() -> anyhow::Result<
     serves(join(&system, "late", &[])?, "marked")?;
     eventually("only the assets to be rejected", TEST_TIMEOUT, || {
         let edge = listed(&system, "late")?;
-        let rejections = edge["refusals"].as_array().into_iter().flatten();
+        let rejections = edge["rejections"].as_array().into_iter().flatten();
         let kinds: Vec<_> = rejections.map(|rejection| &rejection["kind"]).collect();
         Ok(kinds == ["shared-policy-group", "organization"])
     })
@@ -161,7 +161,7 @@ fn an_edge_that_runs_the_live_version_does_not_take_the_fallback() -> anyhow::Re
     let file = system.write("group.yaml", &group("second"))?;
     system.ok(&["apply", "-f", &file, "--deploy"])?;
     eventually("the recompilation to fail", TEST_TIMEOUT, || {
-        Ok(listed(&system, "proxied")?["refusals"][0]["name"] == "Shop")
+        Ok(listed(&system, "proxied")?["rejections"][0]["name"] == "Shop")
     })?;
     serves(proxied, "current")
 }
@@ -183,7 +183,7 @@ fn an_edge_does_not_go_back_from_a_version_that_the_others_serve() -> anyhow::Re
     system.deploy("shop.yaml", &needs_proxy)?;
     let plain = join(&system, "plain", &[])?;
     eventually("the rejection to be recorded", TEST_TIMEOUT, || {
-        Ok(system.json(&["history", "Shop"])?[0]["refusedBy"][0] == "plain")
+        Ok(system.json(&["history", "Shop"])?[0]["rejectedBy"][0] == "plain")
     })?;
     // A fallback would have been published before the rejection was recorded, and so before this.
     let other = crate::definitions::keyless("Other", "/other", super::fixtures::UNUSED);

@@ -103,7 +103,7 @@ fn an_edge_behind_a_relay_is_as_good_as_any(
     let file = system.write("proxied.yaml", &definition)?;
     system.fails(&["apply", "-f", &file, "--deploy", "--wait"])?;
     eventually("the rejection to be listed", TEST_TIMEOUT, || {
-        Ok(listed(system, "leaf")?["lastRefusal"].is_string())
+        Ok(listed(system, "leaf")?["lastRejection"].is_string())
     })?;
     Ok(())
 }

@@ -32,23 +32,23 @@ fn a_rejection_has_a_name_and_a_time_until_the_api_is_fixed() -> anyhow::Result<
     let system = System::start(&TIDEGATE, &["--no-sample"])?;
     deploy_rejected(&system, &shop(REJECTED_STEP))?;
     let edge = listed(&system, "edge-1")?;
-    let rejection = edge["lastRefusal"].as_str().context("a rejection")?;
+    let rejection = edge["lastRejection"].as_str().context("a rejection")?;
     assert!(
         rejection.starts_with("invalid-definition: api \"Shop\": "),
         "{edge}"
     );
-    assert!(edge["lastRefusalAt"].is_string(), "{edge}");
+    assert!(edge["lastRejectionAt"].is_string(), "{edge}");
     assert_eq!(edge["lastRejection"], rejection);
 
     let other = crate::definitions::keyless("Other", "/other", super::fixtures::UNUSED);
     system.deploy("other.yaml", &other)?;
     let again = listed(&system, "edge-1")?;
-    assert_eq!(again["lastRefusalAt"], edge["lastRefusalAt"]);
+    assert_eq!(again["lastRejectionAt"], edge["lastRejectionAt"]);
 
     system.deploy("shop.yaml", &shop(&mock("fixed")))?;
     let edge = listed(&system, "edge-1")?;
     assert!(
-        edge["lastRefusal"].is_null() && edge["lastRefusalAt"].is_null(),
+        edge["lastRejection"].is_null() && edge["lastRejectionAt"].is_null(),
         "{edge}"
     );
     Ok(())
@@ -64,7 +64,7 @@ fn an_edge_with_tags_that_its_token_forbids_is_listed_as_rejected() -> anyhow::R
     })?;
     let edge = listed(&system, "fra")?;
     let reason = "BAD_TAGS: the token of this edge allows none of its tags, only eu";
-    assert_eq!(edge["lastRefusal"], reason);
+    assert_eq!(edge["lastRejection"], reason);
     assert_eq!(edge["tags"][0], "us");
     let found = finding(&system, "EDGES_REJECTED")?.context("a finding")?;
     assert!(found.ends_with(": fra"), "{found}");
@@ -73,7 +73,7 @@ fn an_edge_with_tags_that_its_token_forbids_is_listed_as_rejected() -> anyhow::R
     system.add_edge("fra", &bundle, &["--tags", "eu"])?;
     eventually("the corrected edge to connect", TEST_TIMEOUT, || {
         let edge = listed(&system, "fra")?;
-        Ok(edge["state"] == "CONNECTED" && edge["lastRefusal"].is_null())
+        Ok(edge["state"] == "CONNECTED" && edge["lastRejection"].is_null())
     })
 }
 

@@ -84,9 +84,9 @@ impl Gateway {
     pub(crate) fn closed_count(&self, reason: &str) -> anyhow::Result<usize> {
         let technical = self.system.address("edges", 0, "technical")?;
         let metrics = http::get(technical, "/metrics")?.text();
-        let label = format!("ending=\"{reason}\"}} ");
+        let label = format!("reason=\"{reason}\"}} ");
         let counts = metrics.lines().filter_map(|line| {
-            let labels = line.strip_prefix("tidegate_edge_kafka_ended_total{")?;
+            let labels = line.strip_prefix("tidegate_edge_kafka_closed_total{")?;
             let (_, count) = labels.split_once(label.as_str())?;
             count.parse::<usize>().ok()
         });

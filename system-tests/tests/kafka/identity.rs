@@ -139,7 +139,7 @@ fn revoked_token_closes_its_sessions() -> anyhow::Result<()> {
     /// More than the number of connections that a client opens.
     const QUESTIONS: usize = 8;
     let kafka = Kafka::shared()?;
-    let gateway = Gateway::start_with(&[("TIDEGATE_KAFKA_SESSION", "3s")])?;
+    let gateway = Gateway::start_with(&[("TIDEGATE_KAFKA_SESSION_LIFETIME", "3s")])?;
     let mut issuer = Issuer::start()?;
     deploy(&gateway, kafka, "oauth2", |api| issuer.trust(api))?;
     subscribe(&gateway, "ada", ["--client-id", "ada"])?;

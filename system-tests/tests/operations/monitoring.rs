@@ -60,16 +60,57 @@ fn samples(metrics: &str) -> BTreeSet<String> {
         .collect()
 }
 
+/// Checks that the manual has the type and the labels of each metric in a scrape.
+fn ensure_documented(scrape: &str) -> anyhow::Result<()> {
+    let ensure_row_has = |name: &str, text: String| {
+        let mut rows = include_str!("../../../docs/reference/metrics.md").lines();
+        ensure!(
+            rows.any(|row| row.starts_with(&format!("| `{name}` ")) && row.contains(&text)),
+            "docs/reference/metrics.md lacks {text} for {name}"
+        );
+        Ok(())
+    };
+    let mut family = "";
+    for line in scrape.lines() {
+        if let Some(declaration) = line.strip_prefix("# TYPE ") {
+            let (name, kind) = declaration.split_once(' ').context("a type")?;
+            family = name;
+            ensure_row_has(family, format!("| {kind} |"))?;
+        } else if !line.starts_with('#')
+            && let Some((_, labels)) = line.split_once('{')
+        {
+            let labels = labels
+                .split("\",")
+                .filter_map(|label| label.split_once('='));
+            for (label, _) in labels.filter(|(label, _)| *label != "le") {
+                ensure_row_has(family, format!("`{label}`"))?;
+            }
+        }
+    }
+    Ok(())
+}
+
 #[test]
-fn dashboards_and_alerts_use_existing_metrics() -> anyhow::Result<()> {
-    let system = System::start(&TIDEGATE, &[])?;
+fn documented_metrics_and_debug_logs_are_served() -> anyhow::Result<()> {
+    let system = System::start_with(&TIDEGATE, &[], &[("TIDEGATE_LOG", "debug")])?;
+    check_metrics(&system)?;
+    for name in ["control-1", "edge-1"] {
+        let log = std::fs::read_to_string(system.data_dir().join(format!("logs/{name}.log")))?;
+        ensure!(
+            log.contains("DEBUG"),
+            "TIDEGATE_LOG has no effect on {name}"
+        );
+    }
+    Ok(())
+}
+
+fn check_metrics(system: &System) -> anyhow::Result<()> {
     assert_eq!(http::get(system.edge(0)?, "/echo/measured")?.status, 200);
     system.ok(&["token", "create", "--kind", "edge", "--ttl", "1year"])?;
     let technical = system.address("edges", 0, "technical")?;
-    let token = std::fs::read_to_string(system.data_dir().join("admin-token"))?;
-    let of_the_node = get_from_node(&system, 0, "/metrics", &["--oauth2-bearer", token.trim()])?;
-    let served = http::get(technical, "/metrics")?.text() + &of_the_node;
-    let served = samples(&served);
+    let scrape = http::get(technical, "/metrics")?.text() + &metrics_of_node(system, 0)?;
+    ensure_documented(&scrape)?;
+    let served = samples(&scrape);
     let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
     for file in ["grafana/tidegate.json", "prometheus/tidegate.yaml"] {
         let text = std::fs::read_to_string(deploy.join(file))?;

@@ -40,7 +40,7 @@ fn an_api_is_unavailable_until_its_secret_exists_and_after_it_is_deleted() -> an
     until_response_has(&system, "/shop", &["token-1"])?;
     eventually("the rejection to be cleared", TEST_TIMEOUT, || {
         let edge = system.json(&["edges", "describe", "edge-1"])?;
-        Ok(edge["refusals"].as_array().is_none_or(Vec::is_empty))
+        Ok(edge["rejections"].as_array().is_none_or(Vec::is_empty))
     })?;
     let metrics = http::get(system.address("edges", 0, "technical")?, "/metrics")?.text();
     for expected in [

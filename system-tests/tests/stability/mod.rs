@@ -3,7 +3,6 @@
 
 mod archive;
 mod broker;
-mod interfaces;
 mod level_5;
 mod level_6;
 mod level_7;

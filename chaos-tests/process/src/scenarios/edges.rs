@@ -38,7 +38,7 @@ pub(super) const NO_CONTROL_PLANE: Scenario = Scenario {
     spec: ClusterSpec {
         // An edge can renew with its key for seven certificate lifetimes, which is longer than its
         // reconnect backoff.
-        settings: &["--certificate-life", "15s"],
+        settings: &["--certificate-lifetime", "15s"],
         ..DEFAULT_CLUSTER
     },
     is_short: false,

@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 use tidegate_proto::admin::v1 as pb;
 
 use crate::{
-    field_aliases,
     output::{Column, column, wide},
     timestamp,
 };
@@ -23,12 +22,12 @@ pub(super) const MEMBER_COLUMNS: &[Column] = &[
     wide("VERSION", "version"),
     wide("LEVEL", "featureLevel"),
     wide("CLOCK AHEAD MS", "clockAheadMs"),
-    wide("CERTIFICATE ENDS", "certificateEndsAt"),
+    wide("CERTIFICATE ENDS", "certificateExpiresAt"),
 ];
 
 pub(super) fn member(member: &pb::Member) -> Value {
     let if_reachable = |value: Value| if member.reachable { value } else { Value::Null };
-    field_aliases::add(json!({
+    json!({
         "id": member.id,
         "role": member.role,
         "leader": member.leader,
@@ -44,8 +43,8 @@ pub(super) fn member(member: &pb::Member) -> Value {
         "diskFree": if_reachable(json!(size(member.disk_free_bytes))),
         "diskFreeBytes": if_reachable(json!(member.disk_free_bytes)),
         "clockAheadMs": if_reachable(json!(member.clock_ahead_ms)),
-        "certificateEndsAt": timestamp::to_text(member.certificate_ends_ms),
-    }))
+        "certificateExpiresAt": timestamp::to_text(member.certificate_ends_ms),
+    })
 }
 
 pub(super) fn cluster(status: &pb::ClusterStatus) -> Value {

@@ -254,33 +254,28 @@ pub(super) fn start_edge(
 #[derive(Clone, Copy)]
 struct DefaultSetting {
     name: &'static str,
-    former_name: Option<&'static str>,
     value: &'static str,
 }
 
 const LOOPBACK_WEBHOOKS: DefaultSetting = DefaultSetting {
     name: "webhook-allowed-networks",
-    former_name: None,
     value: "127.0.0.0/8,::1",
 };
 
 /// The same as in the Debian package, the chart and the Kubernetes manifests.
 const FORWARDED_HEADERS: DefaultSetting = DefaultSetting {
     name: "forwarded-headers",
-    former_name: Some("forwarded-fields"),
     value: "x-forwarded-for,x-forwarded-proto,x-forwarded-host,x-forwarded-port",
 };
 
 const KAFKA_DOMAIN: DefaultSetting = DefaultSetting {
     name: "kafka-domain",
-    former_name: None,
     value: super::pki::KAFKA_DOMAIN,
 };
 
 /// Most local clients use plaintext, and would reach another API at a shared port.
 const KAFKA_UNIQUE_PORTS: DefaultSetting = DefaultSetting {
     name: "kafka-unique-ports",
-    former_name: None,
     value: "true",
 };
 
@@ -290,8 +285,7 @@ fn is_set(settings: Option<&SettingsFile>, name: &str) -> bool {
 }
 
 fn add_default(command: &mut Command, settings: Option<&SettingsFile>, default: DefaultSetting) {
-    let is_set = |name| is_set(settings, name);
-    if !is_set(default.name) && !default.former_name.is_some_and(is_set) {
+    if !is_set(settings, default.name) {
         command.arg(format!("--{}={}", default.name, default.value));
     }
 }

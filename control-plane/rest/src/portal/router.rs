@@ -99,19 +99,3 @@ async fn show_screen(State(files): State<ConsoleFiles>, request: Request, next: 
     }
     next.run(request).await
 }
-
-#[cfg(test)]
-mod tests {
-    use tidegate_testkit::released;
-
-    use super::*;
-    use crate::openapi;
-
-    #[test]
-    fn released_portal_routes_are_kept() {
-        let document = openapi::document(&[("portal", operations().unwrap())]);
-        let mut lines = released::rest_routes(&document);
-        lines.push(format!("base {BASE}"));
-        released::check("portal", lines).unwrap();
-    }
-}

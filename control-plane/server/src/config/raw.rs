@@ -9,7 +9,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use tidegate_input::{
     Rule::{List, Require, Secret},
-    settings, variable_name,
+    settings,
 };
 
 use super::join::JoinSource;
@@ -81,13 +81,7 @@ settings! {
         #[arg(long, env = "TIDEGATE_HOSTS", value_name = "HOSTS")]
         hosts: String = String::new() => [List];
         /// Lifetime of edge and node certificates, such as `24h`. Use the same value on all nodes.
-        #[arg(
-            long,
-            visible_alias = "certificate-life",
-            env = variable_name("TIDEGATE_CERTIFICATE_LIFETIME", "TIDEGATE_CERTIFICATE_LIFE"),
-            value_name = "TIME"
-        )]
-        #[serde(rename = "certificate-life", alias = "certificate-lifetime")]
+        #[arg(long, env = "TIDEGATE_CERTIFICATE_LIFETIME", value_name = "TIME")]
         // Short enough to limit the use of a stolen one, and long enough for a day without a control plane.
         certificate_lifetime: String = "1day".into();
         /// File that the first admin token is written to at bootstrap.

@@ -245,7 +245,7 @@ async fn rejects_malformed_and_foreign_requests() {
 #[tokio::test]
 async fn renews_expired_certificate_with_its_key() {
     let directory = tempfile::tempdir().unwrap();
-    let life = ["--certificate-life", "2s"];
+    let life = ["--certificate-lifetime", "2s"];
     let node = Node::start_with(directory.path(), &life).unwrap();
     let token = edge_token(&node, 1).await;
     let reusable = edge_token(&node, 3).await;
@@ -288,7 +288,7 @@ async fn renews_expired_certificate_with_its_key() {
 #[tokio::test]
 async fn a_new_key_gets_the_name_of_an_absent_edge_unless_that_is_revoked() {
     let directory = tempfile::tempdir().unwrap();
-    let node = Node::start_with(directory.path(), &["--certificate-life", "3s"]).unwrap();
+    let node = Node::start_with(directory.path(), &["--certificate-lifetime", "3s"]).unwrap();
     let token = edge_token(&node, 9).await;
     let lost = Edge::join(&node, &token, "a").await.unwrap();
     assert_rejected(Edge::join(&node, &token, "a").await, Code::AlreadyExists);

@@ -211,6 +211,36 @@ fn check_config_prints_settings_and_rejects_invalid() {
 }
 
 #[test]
+fn check_config_prints_a_settings_file() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let check = |settings: &[u8]| {
+        std::fs::write(&file, settings).unwrap();
+        let output = Command::new(env!("CARGO_BIN_EXE_tidegate-control"))
+            .args(["--check-config", "--config"])
+            .arg(file.path())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let shown = check(b"certificate-lifetime = '7m'");
+    assert!(shown.contains("certificate-lifetime = \"7m\""), "{shown}");
+    assert_eq!(check(shown.as_bytes()), shown);
+}
+
+#[test]
+fn a_renamed_variable_is_rejected() {
+    let output = Command::new(env!("CARGO_BIN_EXE_tidegate-control"))
+        .arg("--check-config")
+        .env("TIDEGATE_CERTIFICATE_LIFE", "7m")
+        .output()
+        .unwrap();
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success(), "{error}");
+    assert!(error.contains("TIDEGATE_CERTIFICATE_LIFETIME"), "{error}");
+}
+
+#[test]
 fn node_without_cluster_exits_cleanly() {
     let directory = tempfile::tempdir().unwrap();
     let output = Command::new(env!("CARGO_BIN_EXE_tidegate-control"))

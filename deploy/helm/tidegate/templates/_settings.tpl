@@ -37,9 +37,7 @@
 {{- end }}
 {{- if eq .component "edge" }}
   {{- $_ := set $settings "trusted-proxies" (join "," $values.edge.trustedProxies) }}
-  {{- if not (hasKey $values.edge.settings "forwarded-fields") }}
-    {{- $_ := set $settings "forwarded-headers" "x-forwarded-for,x-forwarded-proto,x-forwarded-host,x-forwarded-port" }}
-  {{- end }}
+  {{- $_ := set $settings "forwarded-headers" "x-forwarded-for,x-forwarded-proto,x-forwarded-host,x-forwarded-port" }}
   {{- /* Otherwise an API's author could have the pod's token sent to any server. */}}
   {{- $_ := set $settings "discovery-token-urls" "" }}
   {{- if $values.edge.http.redirect }}

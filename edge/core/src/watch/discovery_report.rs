@@ -51,7 +51,7 @@ impl Collector for DiscoveryMetrics {
         )?;
         gauge(
             &mut encoder,
-            names::EDGE_DISCOVERY_CURRENT,
+            names::EDGE_DISCOVERY_UP,
             "1 while the discovery source of a group is responding",
             &reports,
             |report| i64::from(report.status == DiscoveryStatus::Current),

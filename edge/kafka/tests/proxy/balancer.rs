@@ -37,7 +37,7 @@ async fn clients_behind_a_load_balancer_have_their_own_addresses() {
     let mut stranger = FrameStream::connect(edge.port_of("orders")).await;
     stranger.send(&heartbeat(1)).await;
     assert_eq!(stranger.receive().await, None);
-    let rejected_metric = r#"tidegate_edge_kafka_refused_total{reason="no_proxy_header"} 1"#;
+    let rejected_metric = r#"tidegate_edge_kafka_rejected_total{reason="no_proxy_header"} 1"#;
     until(|| has(&edge, rejected_metric)).await;
     drop((client, upstream));
     assert_eq!(file.records(edge)[0]["remote-address"], "192.0.2.7");

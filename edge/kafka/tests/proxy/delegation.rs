@@ -87,7 +87,7 @@ async fn logins_pass_unchanged_until_rejected() {
     let received = client.receive().await;
     assert_eq!(received, Some(auth_response(5, FAILED).content()));
     assert_eq!(client.receive().await, None);
-    let ended = r#"tidegate_edge_kafka_ended_total{api="orders",ending="credentials"} 1"#;
+    let ended = r#"tidegate_edge_kafka_closed_total{api="orders",reason="credentials"} 1"#;
     until(|| has(&edge, ended)).await;
 }
 
@@ -96,7 +96,7 @@ async fn nothing_reaches_the_broker_before_a_login() {
     let (_broker, edge, mut client) = started(KafkaLimits::default()).await;
     client.send(&heartbeat(1)).await;
     assert_eq!(client.receive().await, None);
-    let ended = r#"tidegate_edge_kafka_ended_total{api="orders",ending="sasl_order"} 1"#;
+    let ended = r#"tidegate_edge_kafka_closed_total{api="orders",reason="sasl_order"} 1"#;
     until(|| has(&edge, ended)).await;
 }
 
@@ -111,7 +111,7 @@ async fn unresponsive_broker_is_not_blamed_on_client() {
     let mut upstream = broker.accept().await;
     assert_eq!(upstream.receive().await.unwrap(), handshake_request(1));
     assert_eq!(client.receive().await, None);
-    let ended = r#"tidegate_edge_kafka_ended_total{api="orders",ending="undecided"} 1"#;
+    let ended = r#"tidegate_edge_kafka_closed_total{api="orders",reason="undecided"} 1"#;
     until(|| has(&edge, ended)).await;
 }
 

@@ -33,7 +33,7 @@ pub(crate) fn framed(content: &[u8]) -> Vec<u8> {
 }
 
 pub(crate) fn ended(close_reason: &str, count: u32) -> String {
-    format!(r#"tidegate_edge_kafka_ended_total{{api="orders",ending="{close_reason}"}} {count}"#)
+    format!(r#"tidegate_edge_kafka_closed_total{{api="orders",reason="{close_reason}"}} {count}"#)
 }
 
 pub(crate) fn fetched(correlation: i32, records: usize) -> Bytes {

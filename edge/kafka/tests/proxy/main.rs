@@ -161,7 +161,7 @@ async fn requests_and_responses_pass_byte_for_byte_and_in_order() {
     until(|| {
         has(
             &edge,
-            r#"tidegate_edge_kafka_ended_total{api="orders",ending="complete"} 1"#,
+            r#"tidegate_edge_kafka_closed_total{api="orders",reason="complete"} 1"#,
         )
     })
     .await;
@@ -336,7 +336,7 @@ async fn identifies_and_closes_other_protocols() {
         ("unreadable_request", 1),
     ] {
         let line = format!(
-            r#"tidegate_edge_kafka_ended_total{{api="orders",ending="{close_reason}"}} {count}"#
+            r#"tidegate_edge_kafka_closed_total{{api="orders",reason="{close_reason}"}} {count}"#
         );
         until(|| has(&edge, &line)).await;
     }
@@ -361,7 +361,7 @@ async fn undeploy_finishes_in_flight_requests() {
     until(|| {
         has(
             &edge,
-            r#"tidegate_edge_kafka_ended_total{api="orders",ending="undeployed"} 1"#,
+            r#"tidegate_edge_kafka_closed_total{api="orders",reason="undeployed"} 1"#,
         )
     })
     .await;
@@ -422,7 +422,7 @@ async fn broker_close_or_protocol_error_closes_connection() {
         .unwrap();
     assert_eq!(client.receive().await, None);
     drop(client);
-    let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="cluster_broken"} 3"#;
+    let line = r#"tidegate_edge_kafka_closed_total{api="orders",reason="cluster_broken"} 3"#;
     until(|| has(&edge, line)).await;
 }
 
@@ -436,7 +436,7 @@ async fn discovers_cluster_that_starts_late() {
     let mut early = FrameStream::connect(edge.port_of("orders")).await;
     early.send(&heartbeat(1)).await;
     assert_eq!(early.receive().await, None, "no error is invented");
-    let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="cluster_unreachable"} 1"#;
+    let line = r#"tidegate_edge_kafka_closed_total{api="orders",reason="cluster_unreachable"} 1"#;
     until(|| has(&edge, line)).await;
 
     // Most libraries send `ApiVersions` first. They wait for a cluster that is about to start.
@@ -462,7 +462,8 @@ async fn silent_client_times_out_before_and_after_authentication() {
     let edge = Edge::start(&api, None, limits(100, 600_000));
     let mut silent = FrameStream::connect(edge.port_of("orders")).await;
     assert_eq!(silent.receive().await, None);
-    let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="authentication_timeout"} 1"#;
+    let line =
+        r#"tidegate_edge_kafka_closed_total{api="orders",reason="authentication_timeout"} 1"#;
     until(|| has(&edge, line)).await;
 
     let edge = Edge::start(&api, None, limits(10_000, 100));
@@ -470,7 +471,7 @@ async fn silent_client_times_out_before_and_after_authentication() {
     idle.send(&produce(9, 1, 0, 10)).await;
     assert_eq!(idle.receive().await, None);
     drop(idle);
-    let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="idle"} 1"#;
+    let line = r#"tidegate_edge_kafka_closed_total{api="orders",reason="idle"} 1"#;
     until(|| has(&edge, line)).await;
 }
 

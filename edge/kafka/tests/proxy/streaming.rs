@@ -207,7 +207,7 @@ async fn broker_close_mid_response_closes_connection() {
     assert!(next(&mut client, 300_000).await == long[..300_000]);
     assert_eq!(client.receive().await, None);
     drop(client);
-    let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="cluster_broken"} 1"#;
+    let line = r#"tidegate_edge_kafka_closed_total{api="orders",reason="cluster_broken"} 1"#;
     until(|| has(&edge, line)).await;
 }
 
@@ -242,7 +242,7 @@ async fn response_survives_close_with_unread_requests() {
     let long = fetched(1, &[400_000]);
     upstream.0.write_all(&long).await.unwrap();
     upstream.0.shutdown().await.unwrap();
-    let line = r#"tidegate_edge_kafka_ended_total{api="orders",ending="cluster_broken"} 1"#;
+    let line = r#"tidegate_edge_kafka_closed_total{api="orders",reason="cluster_broken"} 1"#;
     until(|| has(&edge, line)).await;
     assert!(next(&mut client, long.len()).await == long);
     assert_eq!(client.receive().await, None);

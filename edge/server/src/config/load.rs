@@ -105,7 +105,7 @@ impl Config {
             limits,
             drain_delay: parse_duration("drain-delay", &raw.drain_delay())?,
             drain_timeout: parse_duration("drain-timeout", &raw.drain_timeout())?,
-            probation: parse_duration("stable-after", &raw.stable_after())?,
+            stable_after: parse_duration("stable-after", &raw.stable_after())?,
             opentelemetry: raw.opentelemetry.as_ref().map(opentelemetry).transpose()?,
             secrets: SettingSecrets::default(),
         })

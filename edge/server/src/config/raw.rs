@@ -1,7 +1,5 @@
 //! Declares each setting once: its flag, its `TIDEGATE_…` variable and its key in a TOML file, in that order of precedence,
 //! its default, and the rules that need no other setting.
-//!
-//! A renamed setting is read under both names, and serialised under the released one.
 
 use std::{collections::BTreeMap, path::PathBuf, thread::available_parallelism, time::Duration};
 
@@ -13,8 +11,8 @@ use tidegate_edge_secrets::ProviderSettings;
 use tidegate_edge_transport::server::Limits;
 use tidegate_identity::is_edge_name;
 use tidegate_input::{
-    Rule::{List, ListFormerly, Require, Secret},
-    settings, variable_name,
+    Rule::{List, Require, Secret},
+    settings,
 };
 
 use super::settings::is_bundle;
@@ -89,23 +87,11 @@ settings! {
         kafka_broker_name: String = "broker-{id}-{host}".into();
         /// Time after which Kafka clients must re-authenticate, such as `1h`; by default, when their
         /// credential expires.
-        #[arg(
-            long,
-            visible_alias = "kafka-session",
-            env = variable_name("TIDEGATE_KAFKA_SESSION_LIFETIME", "TIDEGATE_KAFKA_SESSION"),
-            value_name = "DURATION"
-        )]
-        #[serde(rename = "kafka-session", alias = "kafka-session-lifetime")]
+        #[arg(long, env = "TIDEGATE_KAFKA_SESSION_LIFETIME", value_name = "DURATION")]
         kafka_session_lifetime: String;
         /// Grace period for which Kafka connections keep their old configuration after a deployment,
         /// such as `1h`; by default they close once in-flight requests finish.
-        #[arg(
-            long,
-            visible_alias = "kafka-keep",
-            env = variable_name("TIDEGATE_KAFKA_CONFIG_GRACE_PERIOD", "TIDEGATE_KAFKA_KEEP"),
-            value_name = "DURATION"
-        )]
-        #[serde(rename = "kafka-keep", alias = "kafka-config-grace-period")]
+        #[arg(long, env = "TIDEGATE_KAFKA_CONFIG_GRACE_PERIOD", value_name = "DURATION")]
         kafka_config_grace_period: String;
         /// Maximum number of concurrent Kafka client connections; one API may use half of them.
         #[arg(long, env = "TIDEGATE_KAFKA_CONNECTIONS_MAX", value_name = "N")]
@@ -171,14 +157,8 @@ settings! {
         /// Forwarding headers sent to endpoints, comma-separated: `x-forwarded-for`,
         /// `x-forwarded-proto`, `x-forwarded-host`, `x-forwarded-port`, `x-forwarded-prefix`,
         /// `forwarded`, `via`.
-        #[arg(
-            long,
-            visible_alias = "forwarded-fields",
-            env = variable_name("TIDEGATE_FORWARDED_HEADERS", "TIDEGATE_FORWARDED_FIELDS"),
-            value_name = "NAMES"
-        )]
-        #[serde(rename = "forwarded-fields", alias = "forwarded-headers")]
-        forwarded_headers: String => [List, ListFormerly("forwarded-fields")];
+        #[arg(long, env = "TIDEGATE_FORWARDED_HEADERS", value_name = "NAMES")]
+        forwarded_headers: String => [List];
         /// How to treat request and transaction IDs in endpoint responses: `override`, `merge` or
         /// `keep`.
         #[arg(long, env = "TIDEGATE_ENDPOINT_IDS", value_name = "MODE")]
@@ -237,13 +217,7 @@ settings! {
         #[arg(long, env = "TIDEGATE_ACCESS_LOG", value_name = "FILE|-|off", allow_hyphen_values = true)]
         access_log: String = "off".into();
         /// Fraction of successful requests written to the access log, from 0 to 1.
-        #[arg(
-            long,
-            visible_alias = "access-log-share",
-            env = variable_name("TIDEGATE_ACCESS_LOG_SAMPLE_RATE", "TIDEGATE_ACCESS_LOG_SHARE"),
-            value_name = "RATE"
-        )]
-        #[serde(rename = "access-log-share", alias = "access-log-sample-rate")]
+        #[arg(long, env = "TIDEGATE_ACCESS_LOG_SAMPLE_RATE", value_name = "RATE")]
         access_log_sample_rate: f64 = 1.0;
         /// Whether this edge counts and logs its traffic for the control plane.
         #[arg(long, env = "TIDEGATE_ANALYTICS", value_name = "BOOL")]
@@ -271,13 +245,7 @@ settings! {
         drain_timeout: String = "30s".into();
         /// Time a configuration must run without crashing the edge to count as stable; `0s` disables
         /// crash-loop protection.
-        #[arg(
-            long,
-            visible_alias = "probation",
-            env = variable_name("TIDEGATE_STABLE_AFTER", "TIDEGATE_PROBATION"),
-            value_name = "DURATION"
-        )]
-        #[serde(rename = "probation", alias = "stable-after")]
+        #[arg(long, env = "TIDEGATE_STABLE_AFTER", value_name = "DURATION")]
         // A configuration that crashes the process does so when it is compiled, or on its first requests.
         stable_after: String = "1m".into();
         /// `text` or `json`.

@@ -50,7 +50,7 @@ pub(crate) struct Config {
     pub(crate) drain_delay: Duration,
     pub(crate) drain_timeout: Duration,
     /// Time after which a configuration counts as stable; zero disables crash-loop protection.
-    pub(crate) probation: Duration,
+    pub(crate) stable_after: Duration,
     pub(crate) opentelemetry: Option<OpenTelemetry>,
     /// The secrets that settings refer to.
     pub(crate) secrets: SettingSecrets,

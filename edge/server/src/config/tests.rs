@@ -304,7 +304,7 @@ fn the_description_reads_back_as_the_same_settings() {
 kafka = '127.0.0.1:9092'
 tls-cert = 'edge \"one\".pem'
 tls-key = 'edge.key'
-access-log-share = 0.25
+access-log-sample-rate = 0.25
 trusted-proxies = ''
 rate-limit-store = 'local'
 [policy-settings]

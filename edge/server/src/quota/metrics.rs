@@ -19,7 +19,7 @@ const EXTRA_COUNTERS: [(&str, &str, Outcome); 2] = [
         Outcome::Waited,
     ),
     (
-        names::EDGE_QUOTA_CROWDED,
+        names::EDGE_QUOTA_OVERFLOW,
         "Requests whose counter did not fit in the table",
         Outcome::Overflow,
     ),
@@ -77,7 +77,7 @@ impl Collector for QuotaMetrics {
             .encode_gauge(&i64::try_from(counters.tokens.counters()).unwrap_or(i64::MAX))?;
         let owners = counters.owners();
         let mut reached = encoder.encode_descriptor(
-            names::EDGE_QUOTA_OWNER_REACHED,
+            names::EDGE_QUOTA_OWNER_UP,
             "1 while an owner can be reached",
             None,
             MetricType::Gauge,

@@ -15,7 +15,7 @@ use tidegate_edge_core::watch::{DiscoveryMetrics, HealthMetrics};
 use tidegate_sync::edge::AlarmCode;
 use tidegate_telemetry::names;
 
-use super::{metric_aliases, routes::with_type};
+use super::routes::with_type;
 use crate::{
     data_planes::DataPlanes,
     node_state::NodeState,
@@ -48,10 +48,7 @@ pub(crate) fn registry(
 pub(super) fn respond(registry: &Registry) -> Response<Full<Bytes>> {
     let mut text = String::new();
     match encode(&mut text, registry) {
-        Ok(()) => {
-            metric_aliases::add(&mut text);
-            with_type(StatusCode::OK, CONTENT_TYPE, text)
-        }
+        Ok(()) => with_type(StatusCode::OK, CONTENT_TYPE, text),
         Err(_full) => with_type(
             StatusCode::INTERNAL_SERVER_ERROR,
             "text/plain",

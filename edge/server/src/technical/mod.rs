@@ -2,7 +2,6 @@
 //! a compilation never delays a probe, and a probe never delays them.
 
 mod liveness;
-mod metric_aliases;
 mod metrics;
 mod routes;
 mod server;

@@ -85,7 +85,6 @@ fn node(context: &TechnicalContext) -> serde_json::Value {
             "root": blake3::Hash::from(active.position.root).to_string(),
             "apis": state.apis().len(),
             "subscriptions": active.subscriptions,
-            "refused": active.rejected,
             "rejected": active.rejected,
         })
     });
@@ -99,9 +98,7 @@ fn node(context: &TechnicalContext) -> serde_json::Value {
         "connected": state.is_connected(),
         "control": state.control().as_str(),
         "active": active,
-        "provenRevision": state.stable_revision(),
         "stableRevision": state.stable_revision(),
-        "certificateEnd": state.certificate_expiry(),
         "certificateExpiry": state.certificate_expiry(),
         "alarms": state.alarms(),
     })
@@ -146,7 +143,6 @@ fn groups(context: &TechnicalContext) -> serde_json::Value {
             "source": report.source,
             "status": report.status.as_str(),
             "cause": report.cause,
-            "answers": report.responses,
             "responses": report.responses,
             "failures": report.failures,
             "endpoints": endpoints.collect::<serde_json::Value>(),
@@ -282,21 +278,6 @@ mod tests {
             let mut handle = String::new();
             stream.read_to_string(&mut handle).await.unwrap();
             assert!(handle.starts_with("HTTP/1.1 200"), "{header:?}: {handle}");
-        }
-    }
-
-    #[test]
-    fn node_has_released_and_standard_field_names() {
-        let context = context();
-        activate(&context);
-        let node = node(&context);
-        for (released, standard) in [
-            ("/provenRevision", "/stableRevision"),
-            ("/certificateEnd", "/certificateExpiry"),
-            ("/active/refused", "/active/rejected"),
-        ] {
-            assert!(node.pointer(released).is_some(), "{node}");
-            assert_eq!(node.pointer(released), node.pointer(standard));
         }
     }
 

@@ -44,7 +44,7 @@ async fn waits(edge: &Edge) -> Outcome<String> {
 async fn until_owned(edge: &Edge) -> Outcome {
     eventually("an owner of counters", || async {
         let (_, metrics) = edge.technical("/metrics").await.ok()?;
-        let is_reached = metrics.contains("tidegate_edge_quota_owner_reached{node=\"1\"} 1");
+        let is_reached = metrics.contains("tidegate_edge_quota_owner_up{node=\"1\"} 1");
         is_reached.then_some(())
     })
     .await
@@ -123,7 +123,7 @@ async fn edges_share_limit_and_degrade_as_configured() -> Outcome {
     assert_eq!(found, [(200, 2)]);
 
     drop(node);
-    let lost = "tidegate_edge_quota_owner_reached{node=\"1\"} 0";
+    let lost = "tidegate_edge_quota_owner_up{node=\"1\"} 0";
     eventually("the loss of the owner", || async {
         let (_, metrics) = first.technical("/metrics").await.ok()?;
         metrics.contains(lost).then_some(())

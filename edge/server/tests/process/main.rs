@@ -137,7 +137,6 @@ async fn a_forged_view_never_becomes_active() -> Outcome {
     assert_eq!(node_info["active"]["revision"], 1);
     assert_serves(&edge).await?;
     let (_, metrics) = edge.technical("/metrics").await?;
-    assert!(metrics.contains("tidegate_edge_sync_refusals_total{code=\"SIGNATURE\"} 1"));
     assert!(metrics.contains("tidegate_edge_sync_rejections_total{code=\"SIGNATURE\"} 1"));
     assert!(metrics.contains("tidegate_edge_sync_full_transfers_total{reason=\"new\"} 1"));
     Ok(())
@@ -215,11 +214,16 @@ async fn crash_loop_falls_back_to_stable_version() -> Outcome {
     install_provider();
     let (directory, node) = published().await?;
     let start = async |probation: &str| {
-        Edge::start_with(directory.path(), node.address, &["--probation", probation]).await
+        Edge::start_with(
+            directory.path(),
+            node.address,
+            &["--stable-after", probation],
+        )
+        .await
     };
     let edge = start("100ms").await?;
     eventually("proof", || async {
-        (edge.node().await.ok()?["provenRevision"] == 1).then_some(())
+        (edge.node().await.ok()?["stableRevision"] == 1).then_some(())
     })
     .await?;
     assert!(edge.terminate().await?);
@@ -253,7 +257,7 @@ async fn crash_loop_falls_back_to_stable_version() -> Outcome {
             _ => None,
         })
     };
-    let rejected = eventually("refusals", || async { reported_rejections() }).await?;
+    let rejected = eventually("rejections", || async { reported_rejections() }).await?;
     assert_eq!(rejected.len(), 2);
     assert!(rejected.iter().all(|object| object.code == "CRASH_LOOP"));
 

@@ -20,7 +20,7 @@ use crate::{
 
 /// Starts an edge in the region "eu". Without probation, so that the crash gate cannot rely on it.
 async fn start(directory: &TempDir, node: &Node) -> Outcome<Edge> {
-    let settings = "--region eu --probation 0s --analytics-flush-interval 20ms";
+    let settings = "--region eu --stable-after 0s --analytics-flush-interval 20ms";
     let settings: Vec<_> = settings.split(' ').collect();
     let edge = Edge::start_with(directory.path(), node.address, &settings).await?;
     edge.until_ready().await?;

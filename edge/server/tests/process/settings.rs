@@ -50,6 +50,40 @@ fn variables_set_what_flags_do_not() {
     assert!(has(&from_flags, "access-log = \"-\""), "{from_flags}");
 }
 
+#[test]
+fn a_renamed_setting_is_rejected_as_variable_flag_and_key() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let variable = |name: &str| format!("TIDEGATE_{}", name.to_uppercase().replace('-', "_"));
+    for (old, current, value) in [
+        ("kafka-keep", "kafka-config-grace-period", "7m"),
+        ("kafka-session", "kafka-session-lifetime", "7m"),
+        ("probation", "stable-after", "7m"),
+        ("access-log-share", "access-log-sample-rate", "0.25"),
+        ("forwarded-fields", "forwarded-headers", "via"),
+    ] {
+        let shown = settings(&[(&variable(current), value)], &[]).replace('"', "");
+        assert!(has(&shown, &format!("{current} = {value}")), "{shown}");
+        std::fs::write(&file, format!("{old} = '{value}'")).unwrap();
+        for (output, expected) in [
+            (check(&[(&variable(old), value)], &[]), variable(current)),
+            (
+                check(&[], &[&format!("--{old}={value}")]),
+                format!("unexpected argument '--{old}'"),
+            ),
+            (
+                check(&[], &["--config", file.path().to_str().unwrap()]),
+                format!("{old}: unknown setting"),
+            ),
+        ] {
+            let error = String::from_utf8_lossy(&output.stderr);
+            assert!(
+                !output.status.success() && error.contains(&expected),
+                "{error}"
+            );
+        }
+    }
+}
+
 const PROVIDERS: &str = "
 [[secret-providers]]
 type = 'env'

@@ -13,4 +13,4 @@ mod variable;
 pub use file::{ReadError, TEXT_BYTES_MAX, read_bytes, read_stdin, read_text};
 pub use progress::Progress;
 pub use settings::{Inspection, InvalidSetting, Rule, SettingsError, kebab_case, parse_settings};
-pub use variable::variable_name;
+pub use variable::{RenamedVariable, reject_renamed_variables};

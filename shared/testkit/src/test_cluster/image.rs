@@ -56,7 +56,7 @@ impl Image {
     /// Returns the image that `deploy/Dockerfile` makes of the programs in a folder.
     #[must_use]
     pub fn tidegate(tag: &str, programs: &Path) -> Self {
-        // Tests do not build it for an earlier release.
+        // Tests do not build it for the latest release.
         let controller = programs.join("tidegate-gateway-controller");
         Self {
             name: format!("registry.example.com/tidegate:{tag}"),

@@ -33,7 +33,7 @@ pub(super) fn endpoints_metric(source: &str, count: usize) -> String {
 /// Returns the metrics line that reports whether the source is responding.
 pub(super) fn current_metric(source: &str, value: u8) -> String {
     let labels = format!("api=\"a\",group=\"default\",source=\"{source}\"");
-    format!("tidegate_edge_discovery_current{{{labels}}} {value}")
+    format!("tidegate_edge_discovery_up{{{labels}}} {value}")
 }
 
 /// Requests one after the other until it is stopped.

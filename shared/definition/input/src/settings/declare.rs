@@ -5,8 +5,6 @@
 pub enum Rule<T> {
     /// Its value is comma-separated, so a file may write it as an array.
     List,
-    /// Like [`Self::List`], under this released name.
-    ListFormerly(&'static str),
     /// A value must pass the test. The text says what is expected.
     Require(fn(&T) -> bool, &'static str),
     /// A value that passes the test holds a secret, and is not printed.
@@ -41,7 +39,6 @@ impl Inspection {
         for rule in rules {
             match (rule, value) {
                 (Rule::List, _) => self.lists.push(name),
-                (Rule::ListFormerly(released), _) => self.lists.push(released),
                 (Rule::Secret(is_secret), Some(value)) if is_secret(value) => {
                     self.secrets.push(name)
                 }
