@@ -67,7 +67,7 @@ pub(super) fn map(
                 "the page {:?} keeps its content, and is never fetched again: update it with `tidegate apply`",
                 text(page, "name")
             );
-            findings.differs("page-not-fetched", "pages", &message);
+            findings.differs("page-file-missing", "pages", &message);
         }
         write(page, &access);
         exposure.insert(id, access);

@@ -45,7 +45,7 @@ fn references_follow_a_rename_and_ignore_the_next_holder_of_the_name() -> anyhow
 
     let renamed = owner.ok("export Orders")?.replace("Orders", "Sales");
     let output = owner.apply(&renamed, "-o json")?;
-    assert!(output.contains("references-renamed"), "{output}");
+    assert!(output.contains("references-stale"), "{output}");
     admin.apply(&application("store"), "")?;
     other.apply(&api("Orders", ""), "")?;
     admin.ok("app create shop")?;

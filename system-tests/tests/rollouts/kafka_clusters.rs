@@ -89,7 +89,10 @@ fn a_tenant_switches_as_a_whole_and_its_disconnected_edges_are_named() -> anyhow
         .replace(r#"["b"]"#, "[]");
     let file = system.write("orders.json", &mistyped)?;
     let preview = system.json(&["apply", "-f", &file, "--deploy", "--dry-run"])?;
-    assert!(preview.to_string().contains("unknown-tenant"), "{preview}");
+    assert!(
+        preview.to_string().contains("unreachable-endpoint"),
+        "{preview}"
+    );
 
     for edge in ["edge-r5", "edge-r2"] {
         system.kill(edge)?;

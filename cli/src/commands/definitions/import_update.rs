@@ -165,7 +165,7 @@ fn page_manifest(
         _ => {
             notices.push(
                 Notice::new(
-                    NoticeCode::NoDocumentation,
+                    NoticeCode::PageLeftOut,
                     "",
                     "the API has several pages of this type",
                 )

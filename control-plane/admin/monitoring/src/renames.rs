@@ -128,7 +128,7 @@ fn follow(
                 kind.name(),
                 rename.old
             );
-            let notice = Notice::new(NoticeCode::ReferencesRenamed, "name", message);
+            let notice = Notice::new(NoticeCode::ReferencesStale, "name", message);
             notices.add(rename.kind, &rename.id, notice);
         }
         let unchanged = documents.precondition(environment, &stored.value.id, stored.revision);

@@ -250,7 +250,10 @@ async fn a_rollback_keeps_undeployed_plans_and_names_what_is_lost() {
         .unwrap()
         .into_inner()
         .notices;
-    assert_eq!(codes(&notices), ["plan-staged", "draft-changes-lost"]);
+    assert_eq!(
+        codes(&notices),
+        ["draft-changes-lost", "draft-changes-lost"]
+    );
     assert!(
         notices[0].message.contains("\"Extra\"")
             && notices[1].message.ends_with("lost: apiVersion"),

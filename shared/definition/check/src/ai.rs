@@ -51,7 +51,7 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
         }
         if mcp.authorization_servers.is_empty() {
             let message = "set `authorizationServers` in the MCP entrypoint: without them, clients cannot discover where to get tokens";
-            notices.push(Notice::new(NoticeCode::McpIssuer, "listeners", message));
+            notices.push(Notice::new(NoticeCode::McpResource, "listeners", message));
         }
     }
 }

@@ -91,7 +91,7 @@ fn an_authorisation_service_without_a_user_gets_a_warning() {
                 {"policy": "policy-assign-attributes", "configuration": {"attributes": [{"name": attribute, "value": "a"}]}},
             ]}]);
             assert_eq!(
-                warns(&document, NoticeCode::UnnamedCaller),
+                warns(&document, NoticeCode::UnsignedIds),
                 expected,
                 "{document}"
             );

@@ -84,7 +84,7 @@ fn check_remote(
     }
     Ok(remote.first().map(|(url, _)| {
         Notice::new(
-            NoticeCode::NotFetched,
+            NoticeCode::NotValidated,
             "$ref",
             format!("schemas outside the document, such as {url:?}, are not fetched"),
         )

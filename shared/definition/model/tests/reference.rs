@@ -224,7 +224,7 @@ fn the_page_of_warnings_is_current() -> std::io::Result<()> {
     let introduction = "# Warnings
 
 Each [warning](../guides/api-definitions.md#warnings) has a [stable](stability.md) `code`, and can have a more specific remedy than the one
-below. Warnings with one cause share a row. A later release may add warnings, or stop giving one.
+below. A later release may add warnings, or stop giving one.
 ";
     check("warnings", &[introduction, NoticeCode::REFERENCE].concat())
 }

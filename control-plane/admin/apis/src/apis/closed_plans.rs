@@ -86,7 +86,7 @@ impl ClosedPlans {
                     plan_name(plan)
                 );
                 let path = format!("plans[{index}].status");
-                notices.push(Notice::new(NoticeCode::PlanRepublished, path, message));
+                notices.push(Notice::new(NoticeCode::PlanRestored, path, message));
             }
         }
         notices
@@ -178,7 +178,7 @@ mod tests {
         let closed = ClosedPlans::of(&record).unwrap();
         assert_eq!(closed.enforce(&mut document("deprecated")), []);
         let notices = closed.enforce(&mut document("published"));
-        assert_eq!(notices[0].code, NoticeCode::PlanRepublished);
+        assert_eq!(notices[0].code, NoticeCode::PlanRestored);
     }
 
     #[test]

@@ -18,7 +18,7 @@ pub(super) fn notices(newest: &Value, draft: &Value, restored: &Value) -> Vec<No
             "plan {:?} is not deployed, and returns to staging",
             plan_name(plan)
         );
-        Notice::new(NoticeCode::PlanStaged, "", message)
+        Notice::new(NoticeCode::DraftChangesLost, "", message)
     });
     staged
         .chain(lost_changes(

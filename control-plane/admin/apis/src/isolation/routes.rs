@@ -183,21 +183,12 @@ fn compare(
     };
     // A wildcard would get the requests of the other API while that is stopped, and keep its team from adding paths.
     let is_wildcard = own.host.as_ref().is_some_and(|host| host.starts_with('*'));
-    let (code, message) = match (takes, &other.host) {
-        (true, _) => (
-            NoticeCode::RouteTaken,
-            format!("{own} takes requests from {holder}"),
-        ),
-        (false, _) if is_wildcard => (
-            NoticeCode::RouteShadowed,
-            format!("{own} covers the host of {holder}"),
-        ),
-        (false, host) => (
-            NoticeCode::RouteShadowed,
-            format!(
-                "requests to {own} on the host {} can reach {holder} instead",
-                host.as_deref().unwrap_or_default()
-            ),
+    let message = match (takes, &other.host) {
+        (true, _) => format!("{own} takes requests from {holder}"),
+        (false, _) if is_wildcard => format!("{own} covers the host of {holder}"),
+        (false, host) => format!(
+            "requests to {own} on the host {} can reach {holder} instead",
+            host.as_deref().unwrap_or_default()
         ),
     };
     if (takes || is_wildcard) && !rights.allows(Permission::Definition, Action::Update) {
@@ -216,7 +207,7 @@ fn compare(
         notices.add(
             Kind::Api,
             change.api,
-            Notice::new(code, "listeners", message),
+            Notice::new(NoticeCode::RouteTaken, "listeners", message),
         );
     }
     Ok(())

@@ -34,7 +34,7 @@ pub(super) fn seal(
             Ok(()) => {}
             Err(OpenError::NotSealed) => notices.push(
                 Notice::new(
-                    NoticeCode::ForeignSecret,
+                    NoticeCode::Undeployable,
                     path,
                     format!("{}, so it cannot be deployed", OpenError::NotSealed),
                 )
@@ -176,7 +176,7 @@ mod tests {
         assert_eq!(kept, foreign);
         assert_eq!(
             (notices[0].code.as_str(), &*notices[0].path),
-            ("foreign-secret", "properties[0].value")
+            ("undeployable", "properties[0].value")
         );
     }
 

@@ -51,7 +51,7 @@ impl Importer for Subscriptions {
         let after = unrevoked_keys(cx, id)?;
         for key in before.iter().filter(|key| !after.contains(key)) {
             cx.differs(
-                "key-revoked",
+                "subscription-state",
                 "keys",
                 format!("this run has withdrawn key {key}, as Gravitee has"),
             );

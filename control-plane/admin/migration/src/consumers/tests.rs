@@ -290,7 +290,7 @@ fn an_edited_subscription_follows_pauses_and_revocations_without_a_conflict() {
     });
     assert_eq!(
         fixture.restrict(&Subscriptions, &revoked).notices[0].code,
-        "key-revoked"
+        "subscription-state"
     );
     assert!(migrate(&mut fixture, &revoked).is_empty());
     assert_eq!(stored(&fixture, "s").status(), Status::Paused);

@@ -213,7 +213,7 @@ impl Desired {
             let expires_ms = match record.keys.iter_mut().find(|known| known.hash == key.hash) {
                 Some(known) if known.revoked_ms.is_some() => {
                     notices.push(Notice::new(
-                        NoticeCode::KeyRevoked,
+                        NoticeCode::SubscriptionState,
                         path,
                         "the key stays revoked",
                     ));
@@ -237,7 +237,7 @@ impl Desired {
             };
             if expires_ms != declared.expires_ms {
                 let message = "the key keeps the expiry that a renewal or a user has set";
-                notices.push(Notice::new(NoticeCode::KeyExpires, path, message));
+                notices.push(Notice::new(NoticeCode::SubscriptionState, path, message));
             }
         }
         remove_declared_keys(record, &listed);

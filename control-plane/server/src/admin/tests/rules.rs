@@ -115,7 +115,7 @@ fn a_path_that_a_shared_host_hides_is_reported() {
         .unwrap();
     assert_eq!(
         codes(cluster.deploy("ada", &[api("pay", "/payments")])),
-        ["route-shadowed"]
+        ["route-taken"]
     );
     assert_eq!(findings(&cluster), ["Warning ROUTES_OVERLAP"]);
 }

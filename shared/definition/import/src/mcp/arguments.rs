@@ -95,7 +95,7 @@ impl<'d> Arguments<'d> {
         all.input_schema.definitions = all.schemas.definitions();
         for gap in std::mem::take(&mut all.schemas.gaps) {
             all.note(
-                NoticeCode::SchemaIncomplete,
+                NoticeCode::NotValidated,
                 format!("a part of the schema accepts any value: {gap}"),
             );
         }
@@ -146,7 +146,7 @@ impl<'d> Arguments<'d> {
             let argument = self.names.unique(valid(name).as_deref().unwrap_or("path"));
             if argument != name {
                 self.note(
-                    NoticeCode::ArgumentRenamed,
+                    NoticeCode::ToolRenamed,
                     format!("the path parameter {name:?} is the argument {argument:?}"),
                 );
             }
@@ -219,7 +219,7 @@ impl<'d> Arguments<'d> {
             return Err(format!("the required {what} {reason}"));
         }
         self.note(
-            NoticeCode::ParameterSkipped,
+            NoticeCode::OperationSkipped,
             format!("the {what} is left out: it {reason}"),
         );
         Ok(())

@@ -60,13 +60,13 @@ fn entrypoint(draft: &mut Value) -> Option<&mut Value> {
 
 fn change(former: &Value, tools: &[Value]) -> Option<Notice> {
     let name = Tool::of(former).name;
-    let (code, what) = match tools.iter().map(Tool::of).find(|tool| tool.name == name) {
+    let what = match tools.iter().map(Tool::of).find(|tool| tool.name == name) {
         Some(tool) if tool.json == former => return None,
-        Some(_) => (NoticeCode::ToolReplaced, "replaced"),
-        None => (NoticeCode::ToolRemoved, "removed"),
+        Some(_) => "replaced",
+        None => "removed",
     };
     Some(Notice::new(
-        code,
+        NoticeCode::ToolReplaced,
         "tools",
         format!("the tool {name} is {what}"),
     ))

@@ -93,7 +93,7 @@ id: {name: id, in: path, description: The ID, schema: {type: integer}}");
     );
     assert_eq!(
         codes(&generated.notices),
-        ["parameter-skipped", "parameter-skipped", "argument-renamed"]
+        ["operation-skipped", "operation-skipped", "tool-renamed"]
     );
 }
 
@@ -125,7 +125,7 @@ fn what_cannot_be_mapped_gets_a_notice() {
         let generated = generate(&"{/a: {get: {parameters: [P]}}}".replace('P', parameter));
         assert_eq!(
             (generated.tools.len(), codes(&generated.notices)),
-            (1, vec!["parameter-skipped"]),
+            (1, vec!["operation-skipped"]),
             "{parameter}"
         );
     }
@@ -150,7 +150,7 @@ fn schemas_become_json_schema_and_stay_recursive() {
         each(&generated, "inputSchema")[0],
         json!({"type": "object", "properties": {"bodySchema": expected}, "$defs": {"S0": expected}})
     );
-    assert_eq!(codes(&generated.notices), ["schema-incomplete"]);
+    assert_eq!(codes(&generated.notices), ["not-validated"]);
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn the_output_is_bounded() {
         .collect();
     let generated = with_schemas(&json!(schemas).to_string());
     assert!(generated.tools[0].to_string().len() < 48 * 1024);
-    assert_eq!(codes(&generated.notices), ["schema-incomplete"]);
+    assert_eq!(codes(&generated.notices), ["not-validated"]);
 
     let paths: Map<_, _> = (0..1001)
         .map(|number| (format!("/{number}"), json!({"get": {}})))
@@ -224,7 +224,7 @@ fn a_draft_keeps_its_settings_and_changes_are_reported() {
     let tools = generate("{/a: {get: {}, put: {summary: New}}}").tools;
     assert_eq!(
         codes(&set_tools(&mut draft, tools.clone()).unwrap()),
-        ["tool-replaced", "tool-removed"]
+        ["tool-replaced", "tool-replaced"]
     );
     assert_eq!(
         draft["listeners"][0]["entrypoints"],

@@ -161,7 +161,7 @@ fn tool(operation: &Operation<'_>, name: &str, notices: &mut Vec<Notice>) -> Res
     }
     if !operation.fields.servers.is_empty() || !operation.path_item.servers.is_empty() {
         arguments.note(
-            NoticeCode::ServersIgnored,
+            NoticeCode::OperationSkipped,
             "has its own servers, but the tool calls the endpoints of the API".to_owned(),
         );
     }

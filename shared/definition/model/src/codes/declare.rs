@@ -1,30 +1,30 @@
 //! The macro that turns a table of codes into an enum.
 
-/// Declares an enum from sections of `Variant = "TEXT": "meaning" => "remedy"`. Codes joined by `|` share a row.
+/// Declares an enum from sections of `Variant = "TEXT": "meaning" => "remedy"`.
 macro_rules! codes {
     (
         $(#[$attribute:meta])*
         pub enum $name:ident;
-        $($heading:literal { $($($variant:ident = $text:literal)|+: $meaning:literal => $remedy:literal,)+ })+
+        $($heading:literal { $($variant:ident = $text:literal: $meaning:literal => $remedy:literal,)+ })+
     ) => {
         $(#[$attribute])*
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         pub enum $name {
-            $($($(#[doc = $meaning] $variant,)+)+)+
+            $($(#[doc = $meaning] $variant,)+)+
         }
 
         impl $name {
             /// The tables of the reference page, in Markdown.
             pub const REFERENCE: &'static str = concat!($(
                 "\n## ", $heading, "\n\n| Code | Meaning | Remedy |\n| --- | --- | --- |\n",
-                $("|", $(" `", $text, "`",)+ " | ", $meaning, " | ", $remedy, " |\n",)+
+                $("| `", $text, "` | ", $meaning, " | ", $remedy, " |\n",)+
             )+);
 
             /// Returns the text that clients receive.
             #[must_use]
             pub const fn as_str(self) -> &'static str {
                 match self {
-                    $($($(Self::$variant => $text,)+)+)+
+                    $($(Self::$variant => $text,)+)+
                 }
             }
 
@@ -32,7 +32,7 @@ macro_rules! codes {
             #[must_use]
             pub const fn meaning(self) -> &'static str {
                 match self {
-                    $($($(Self::$variant)|+ => $meaning,)+)+
+                    $($(Self::$variant => $meaning,)+)+
                 }
             }
 
@@ -40,7 +40,7 @@ macro_rules! codes {
             #[must_use]
             pub const fn remedy(self) -> &'static str {
                 match self {
-                    $($($(Self::$variant)|+ => $remedy,)+)+
+                    $($(Self::$variant => $remedy,)+)+
                 }
             }
 
@@ -48,7 +48,7 @@ macro_rules! codes {
             #[must_use]
             pub fn parse(text: &str) -> Option<Self> {
                 match text {
-                    $($($($text => Some(Self::$variant),)+)+)+
+                    $($($text => Some(Self::$variant),)+)+
                     _ => None,
                 }
             }

@@ -153,11 +153,6 @@ codes! {
             => "Delete an environment first.",
     }
 
-    "Gateways and routes" {
-        ProtectedRequests = "PROTECTED_REQUESTS": "A rule with an API may match requests that a route of another namespace protects. Only nodes of 0.3.0 report it."
-            => "Use another host or path, or get the consent of that route's API.",
-    }
-
     "Deployments and rollouts" {
         ApiNotDeployable = "API_NOT_DEPLOYABLE": "The API's draft cannot be deployed."
             => "Correct the fields that the error lists.",
@@ -331,8 +326,6 @@ codes! {
             => "Check `tidegate cluster status` before repeating the change.",
         TransferFailed = "TRANSFER_FAILED": "The leadership was not transferred."
             => "Choose a voter that is reachable and up to date.",
-        EdgesTooOld = "EDGES_TOO_OLD": "Connected edges cannot follow a rotation of secrets. Only nodes of 0.3.0 report it."
-            => "Upgrade or revoke the edges that the message names.",
         BackupRunning = "BACKUP_RUNNING": "The node is already making a backup."
             => "Wait, or use another node.",
         AuthorityExpired = "AUTHORITY_ENDED": "The cluster's CA cannot certify a successor."

@@ -3,7 +3,7 @@
 use super::declare::codes;
 
 codes! {
-    /// The kind of a [`Notice`](crate::Notice). The text of a released code never changes, so a merged warning has several codes.
+    /// The kind of a [`Notice`](crate::Notice).
     #[derive(PartialOrd, Ord)]
     pub enum NoticeCode;
 
@@ -13,15 +13,15 @@ codes! {
         AmbiguousRegistry = "ambiguous-registry": "A Kafka step reads decoded records, but no step has chosen one of the API's schema registries."
             => "Put a `kafka-schema-validation` step for that `part` before it in the same flow, or keep only one registry. Give a masking step its own `resourceName`.",
         AudienceSearch = "audience-search": "A search in a token's `aud` can mean a whole audience or a part of one."
-            => "For a part, write `aud.toString().contains('a')`. For a whole audience, write `aud.containsAll({'a'})`, which needs edges of 0.3.0, or `[].concat(aud).includes('a')` in a script.",
+            => "For a part, write `aud.toString().contains('a')`. For a whole audience, write `aud.containsAll({'a'})`, or `[].concat(aud).includes('a')` in a script.",
         BatchGrowth = "batch-growth": "A step can make a batch of Kafka records larger than its topic allows."
             => "Raise the topic's `max.message.bytes`; 4194304 is enough for clients with default settings. To remove the warning, then state the largest batch as `batchBytesMax` of `kafka-produce-rules` in the same flow.",
         BudgetRenewable = "budget-renewable": "A plan accepts subscriptions automatically, and each new one gets a full budget."
             => "Give the plan `validation: manual`, or add a budget for all subscriptions, with a fixed `key` and `useKeyOnly: true`.",
         BudgetTooSmall = "budget-too-small": "A budget is less than one call may reserve, or seems not to be in millionths."
             => "Raise the limit. State money in millionths: 50000000 is 50.00.",
-        BudgetUnbounded = "budget-unbounded" | ModelUnpriced = "model-unpriced": "A budget lacks a setting that bounds a call, or a model's price."
-            => "Set what the message names, in the models or in the step. A price can be 0.",
+        BudgetUnbounded = "budget-unbounded": "A budget lacks a setting that bounds a call."
+            => "Set what the message names, in the models or in the step.",
         ClientValueKept = "client-value-kept": "A client can supply a header or query parameter that a step takes from claims or attributes."
             => "Set the value in a step without a condition, instead of appending it. Or remove the name in an earlier step.",
         ConditionCanFail = "condition-can-fail": "A selection rule or the condition of a protective step fails if a header, a claim or another value is missing. The step is then skipped, or with `onExpressionError: fail` the request fails."
@@ -52,16 +52,22 @@ codes! {
             => "Read the key from a secret or an encrypted property.",
         LeftOut = "left-out": "A field or document has no counterpart in Tidegate, and is not stored."
             => "Remove it from the file.",
-        McpResource = "mcp-resource" | McpIssuer = "mcp-issuer": "An MCP API requires tokens, but does not state its own URL or its authorisation servers."
+        McpResource = "mcp-resource": "An MCP API requires tokens, but does not state its own URL or its authorisation servers."
             => "Set `resource` and `authorizationServers` in the MCP entrypoint.",
         MisplacedStep = "misplaced-step": "A step of a shared policy group or of the organisation cannot work in its flow, or in an API that runs it."
             => "Change the step or its flow, as the message says.",
+        ModelUnpriced = "model-unpriced": "A budget of money lacks a model's price."
+            => "Set the prices that the message names. A price can be 0.",
         SecretsNotCompared = "secrets-not-compared": "A diff by a caller who may only read ignores the secrets that a file has in plain text."
             => "Compare with the right to apply the file, or keep the encrypted values of an export in it.",
         MissingDictionary = "missing-dictionary": "An expression reads a dictionary or an entry that is not deployed in the environment."
             => "Deploy the dictionary with that entry, correct the expression, or give it a default with `?:`.",
         EncryptionIncomplete = "encryption-incomplete": "An API decrypts records but encrypts none, or does not decrypt with a key or for a topic that it encrypts."
             => "Put the step in both `publish` and `subscribe`, with the same `key` and `topics`.",
+        SkippedForTools = "skipped-for-tools": "A step depends on the path of the MCP entrypoint, so it does not run for tool calls."
+            => "Give its flow a selector of type `mcp` instead, or the paths of the tools.",
+        UnknownProperty = "unknown-property": "An expression reads a property that its variable does not have."
+            => "Correct the name.",
         UnknownServer = "unknown-server": "A listener has an ID in `servers`, or a Kafka `port`, that the API's edges do not have."
             => "Correct the ID, or start an edge with that server. Remove `port`, unless a load balancer listens there or all clients use plaintext.",
         MissingGroup = "missing-group": "A step names a shared policy group that does not exist."
@@ -70,7 +76,7 @@ codes! {
             => "Add the property, correct its key, or give it a default with `?:`.",
         MissingResource = "missing-resource": "A step or plan names no resource, one that the API does not have, or one of the wrong type."
             => "Add an enabled resource to `resources`, and refer to it by its name.",
-        NeverMatches = "never-matches" | ListComparison = "list-comparison" | PlanNameCompared = "plan-name-compared": "A pattern, a name, a password or a comparison does not mean what it seems to."
+        NeverMatches = "never-matches": "A pattern, a name, a password or a comparison does not mean what it seems to."
             => "Write the form that the message shows.",
         NoEffect = "no-effect": "A setting has no effect in this type of API, or without another setting."
             => "Remove the setting.",
@@ -88,29 +94,29 @@ codes! {
             => "End the expression with `?: ''` to accept that, or with `?: '0.0.0.0/0,::/0'` to deny all.",
         PatternAtLatest = "pattern-at-latest": "A subscriber can miss the first records of a topic pattern that has matched no topic so far."
             => "Set `autoOffsetReset: earliest`, or list the `topics`.",
-        RejectedByEdges = "rejected-by-edges": "A value can be deployed, but edges cannot use it, or ignore the password in it."
-            => "Correct the value. Variables such as `${NAME}` are not substituted: use a property, a dictionary or a secret.",
         SchemaIdLost = "schema-id-lost": "A Kafka step can remove or displace the schema ID that deserializers need."
             => "Leave the headers `__key_schema_id` and `__value_schema_id` alone, and build a new key from the fields of `#message.jsonKey`.",
         SelectorPath = "selector-path": "A selector begins with the listener's path, although it is compared with the path after that."
             => "Remove the listener's path from the selector. If requests do repeat it, write the selector without its first slash.",
         UncheckedMethod = "unchecked-method": "A step that can reject requests does not check a method that another step has overridden."
             => "Select the step for the client's method too, or restrict the new method with `resource-filtering` after the override.",
-        UncoveredRoute = "uncovered-route" | SkippedForTools = "skipped-for-tools": "A budget or another step does not run for some routes, plans or tool calls of an LLM or MCP API."
+        UncoveredRoute = "uncovered-route": "A budget or another step does not run for some routes or plans of an LLM API."
             => "Unless that is intended, add the step to a flow for all paths.",
-        Undeployable = "undeployable" | ForeignSecret = "foreign-secret" | UndeployableStep = "undeployable-step": "`apply --deploy` rejects the document."
+        UndeployableStep = "undeployable": "`apply --deploy` rejects a step."
+            => "Replace or remove the step.",
+        Undeployable = "undeployable": "`apply --deploy` rejects the document."
             => "Give the field the expected value.",
         UnknownCaller = "unknown-caller": "A step needs the caller, but runs before any plan: in the organisation's flows, or in `entrypointConnect`."
             => "Move the step to a plan or an API, for example as a shared policy group.",
         UnknownField = "unknown-field": "A field is not known. It is stored, and has no effect."
             => "Correct the name, or remove the field.",
-        UnknownPolicy = "unknown-policy" | UnsupportedSecurity = "unsupported-security": "A step names a policy, or a plan a security type, that Tidegate does not have."
+        UnknownPolicy = "unknown-policy": "A step names a policy that Tidegate does not have."
             => "Correct the name, or remove the step.",
         UnknownResource = "unknown-resource": "A resource has a type or a setting that Tidegate does not support."
             => "Replace the resource, or remove it.",
-        UnknownVariable = "unknown-variable" | UnknownProperty = "unknown-property": "An expression reads a variable, or a property of one, that does not exist."
+        UnknownVariable = "unknown-variable": "An expression reads a variable that does not exist."
             => "Correct the name.",
-        UnreachableEndpoint = "unreachable-endpoint" | UnknownTenant = "unknown-tenant": "A Kafka endpoint for some tenants is not used, because an earlier one is for all tenants, or no edge has its tenant."
+        UnreachableEndpoint = "unreachable-endpoint": "A Kafka endpoint for some tenants is not used, because an earlier one is for all tenants, or no edge has its tenant."
             => "Put it above the endpoint for all tenants, and compare `tenants` with the edges' `--tenant`. Letter case matters.",
         UnreachablePlan = "unreachable-plan": "A keyless plan gets no requests, because an earlier one takes them all."
             => "Give the earlier plan `paths` or a `selectionRule`, or close one of the plans.",
@@ -118,8 +124,10 @@ codes! {
             => "Enable the `consumer` or `producer` of an endpoint, or remove the entrypoint.",
         UnservedLoginPath = "unserved-login-path": "A login step does not run for its callback or logout path."
             => "Choose a path that the step's flow selects, or let the flow select all paths.",
-        UnsignedIds = "unsigned-ids" | UnnamedCaller = "unnamed-caller": "An LLM or MCP API does not bind the IDs of stored responses or tasks to its callers or endpoints."
+        UnsignedIds = "unsigned-ids": "An LLM or MCP API does not bind the IDs of stored responses or tasks to its callers or endpoints."
             => "Set `signIds` in the entrypoint.",
+        UnsupportedSecurity = "unsupported-security": "A plan names a security type that Tidegate does not have."
+            => "Choose another security type, or close the plan.",
         UnusedStep = "unused-step": "A step is in a phase in which it does nothing."
             => "Move the step to a phase that its policy supports, or remove it.",
     }
@@ -133,7 +141,7 @@ codes! {
             => "Set `--trusted-proxies` on the edges to the networks of your proxies, or to `\"\"` without any.",
         DictionaryKey = "dictionary-key": "Expressions read a dictionary by a key that differs from its `hrid`."
             => "Use the reported key in expressions.",
-        DraftChangesLost = "draft-changes-lost" | PlanStaged = "plan-staged": "A rollback discards changes of the draft that were never deployed, such as the publication of a plan."
+        DraftChangesLost = "draft-changes-lost": "A rollback discards changes of the draft that were never deployed, such as the publication of a plan."
             => "Export the draft before the rollback if you need the changes, and publish such a plan again.",
         ForeignGroup = "foreign-group": "An API uses a shared policy group of another team."
             => "Check that the API should depend on that team's steps.",
@@ -165,11 +173,11 @@ codes! {
             => "Apply the document in that environment, or change its `environment`.",
         OwnerNotTransferred = "owner-not-transferred": "The caller may not transfer an object to the `primaryOwner` of its specification."
             => "Ask an administrator to run `tidegate member transfer`, or remove the field.",
-        PageFileMissing = "page-file-missing" | PageNotFetched = "page-not-fetched": "The file of a page's attachment is missing, or a page has an external source, which is never fetched."
+        PageFileMissing = "page-file-missing": "The file of a page's attachment is missing, or a page has an external source, which is never fetched."
             => "Upload the file and attach it to the page, or upload the content with `tidegate page upload`.",
-        PageLeftOut = "page-left-out" | NoDocumentation = "no-documentation": "A page in a definition, or an imported document, is not stored as a page."
+        PageLeftOut = "page-left-out": "A page in a definition, or an imported document, is not stored as a page."
             => "Add the page with `tidegate page upload`.",
-        PlanRestored = "plan-restored" | PlanRepublished = "plan-republished": "A rollback serves a plan again, or a definition publishes a plan that was deprecated."
+        PlanRestored = "plan-restored": "A rollback serves a plan again, or a definition publishes a plan that was deprecated."
             => "Close the plan if it should not be served. To keep it deprecated, give it `status: deprecated` in the file.",
         PlanKeptOpen = "plan-kept-open": "A promotion does not close a plan that has subscribers in the target environment."
             => "Transfer its subscriptions to another plan, or promote with `--close-plans`.",
@@ -179,7 +187,7 @@ codes! {
             => "Deploy a definition with the plan if its subscribers still need it.",
         RenamedId = "renamed-id": "A plan's ID belongs to another API, so the plan has a new one."
             => "Remove `id` from the plan, or use the new ID.",
-        ReferencesStale = "references-stale" | ReferencesRenamed = "references-renamed": "The files of notifiers, dashboards or routes may have the old name of a renamed API or application."
+        ReferencesStale = "references-stale": "The files of notifiers, dashboards or routes may have the old name of a renamed API or application."
             => "Change the name in their files too, if they have files.",
         ReviewRequired = "review-required": "A draft is stored, but needs a review before its deployment."
             => "Run `tidegate review ask`, and apply again once the review is accepted.",
@@ -191,15 +199,13 @@ codes! {
             => "No action is needed.",
         RolloutWithoutAnalytics = "rollout-without-analytics": "A rollout has gates on traffic, but a version of the API has no analytics."
             => "Watch this rollout yourself, and keep `analytics.enabled` on for later ones.",
-        RouteTaken = "route-taken" | RouteShadowed = "route-shadowed": "A path takes requests from another team's API, or loses requests to it."
+        RouteTaken = "route-taken": "A path takes requests from another team's API, or loses requests to it."
             => "Choose another host or path, unless this is intended.",
-        ScoreBelowMinimum = "score-below-minimum": "An API is below the minimum score only for advisory findings, which block no deployment."
-            => "List the findings with `tidegate score --api`, and fix them.",
         ShadowedName = "shadowed-name": "A name or ID also identifies another resource."
             => "Rename one of the resources.",
         StaleEtag = "stale-etag": "A document has an etag, but its resource does not exist."
             => "Remove `metadata.etag`.",
-        SubscriptionState = "subscription-state" | KeyExpires = "key-expires" | KeyRevoked = "key-revoked": "Applying does not make a declared subscription active, or undo the revocation or the expiry of its key."
+        SubscriptionState = "subscription-state": "Applying does not make a declared subscription active, or undo the revocation or the expiry of its key."
             => "Change the state with `tidegate subscription`, or declare a new key.",
         TenantWithoutEndpoint = "tenant-without-endpoint": "An edge receives an API whose endpoints are all for other tenants, so it cannot serve the API."
             => "Add the edge's tenant to `tenants`, or keep the API from the edge with sharding tags.",
@@ -226,19 +232,19 @@ codes! {
             => "Remove the flow if it is no longer needed.",
         NeedsCredentials = "needs-credentials": "The document's server requires credentials."
             => "Add them to `security` of the endpoint group.",
-        NotValidated = "not-validated" | NotFetched = "not-fetched" | SchemaIncomplete = "schema-incomplete": "A schema or a part of one cannot be imported, so it accepts any value."
+        NotValidated = "not-validated": "A schema or a part of one cannot be imported, so it accepts any value."
             => "Save remote schemas as files, and refer to those. Otherwise complete the tool's `inputSchema`, or add a validation step.",
-        OperationSkipped = "operation-skipped" | ParameterSkipped = "parameter-skipped" | ServersIgnored = "servers-ignored": "An operation gets no tool, or its tool lacks a parameter or the operation's own servers."
+        OperationSkipped = "operation-skipped": "An operation gets no tool, or its tool lacks a parameter or the operation's own servers."
             => "Correct the operation, or write its tool in the definition. A step can set a parameter that the backend needs.",
-        ToolRenamed = "tool-renamed" | ArgumentRenamed = "argument-renamed": "A tool or an argument has another name than its operation or parameter."
+        ToolRenamed = "tool-renamed": "A tool or an argument has another name than its operation or parameter."
             => "Use the reported name in clients, or change the name in the document.",
-        ToolReplaced = "tool-replaced" | ToolRemoved = "tool-removed": "An update replaces or removes a tool."
+        ToolReplaced = "tool-replaced": "An update replaces or removes a tool."
             => "Repeat any changes that you had made to the tool, or check that no client needs it.",
     }
 }
 
 impl NoticeCode {
-    /// The remedy of a [`Self::ConditionWithoutBraces`] whose value is text, which `tidegate/v2` rejects. That released code also
+    /// The remedy of a [`Self::ConditionWithoutBraces`] whose value is text, which `tidegate/v2` rejects. That code also
     /// covers conditions that work.
     pub const TEXT_CONDITION_REMEDY: &'static str = "Write the whole condition as one `{#…}`.";
 

@@ -45,5 +45,5 @@ pub fn documentation(definition: &Value, kind: PageType, source: &[u8]) -> Resul
 #[must_use]
 pub fn not_kept(cause: &str) -> Notice {
     let message = format!("the document is not kept as a page: {cause}");
-    Notice::new(NoticeCode::NoDocumentation, "", message)
+    Notice::new(NoticeCode::PageLeftOut, "", message)
 }

@@ -314,14 +314,8 @@ fn undeployable_step_is_stored_with_notice_and_rejected_on_deploy() {
     assert_eq!(
         places,
         [
-            (
-                "undeployable-step",
-                "flows[0].request[0].configuration.script"
-            ),
-            (
-                "undeployable-step",
-                "flows[0].request[1].configuration.script"
-            ),
+            ("undeployable", "flows[0].request[0].configuration.script"),
+            ("undeployable", "flows[0].request[1].configuration.script"),
         ]
     );
     let rejected = undeployable(&api);

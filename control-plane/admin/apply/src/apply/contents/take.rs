@@ -254,7 +254,7 @@ impl Import<'_> {
             if has_source && (cause.is_none() || text(&entry, "content").is_none()) {
                 let message = "its source is kept in the definition, and never fetched";
                 self.notices
-                    .push(Notice::new(NoticeCode::PageNotFetched, path, message));
+                    .push(Notice::new(NoticeCode::PageFileMissing, path, message));
             } else if let Some(cause) = &cause {
                 self.notices.push(left_out(&path, cause));
             }

@@ -157,7 +157,7 @@ fn list_comparison(source: &str, path: &str) -> Option<Notice> {
         .any(|(operator, rest)| {
             matches!(operator, "==" | "!=") && rest.trim_start().starts_with(['\'', '"'])
         })
-        .then(|| Notice::new(NoticeCode::ListComparison, path, message).with_remedy(remedy))
+        .then(|| Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy))
 }
 
 /// Warns if a query parameter is compared with a text that a client may percent-encode.

@@ -45,5 +45,5 @@ fn notice(api: &Api, source: &str, path: &str) -> Option<Notice> {
         })?;
     let message = format!("the attribute `plan` is an ID, so it never equals the name {name:?}");
     let remedy = "Move the step to the flows of that plan, or compare with the plan's ID.";
-    Some(Notice::new(NoticeCode::PlanNameCompared, path, message).with_remedy(remedy))
+    Some(Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy))
 }

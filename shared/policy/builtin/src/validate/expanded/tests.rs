@@ -599,7 +599,7 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
             "skipped-for-tools",
         ),
         (json!({"request": [filter("whitelist")]}), ""),
-        (when("{#request.headers['x'] == 'a'}"), "list-comparison"),
+        (when("{#request.headers['x'] == 'a'}"), "never-matches"),
         (block("{#api.properties['a']}"), "optional-blacklist"),
         (block("{#api.properties['a'] ?: ''}"), ""),
         (when("{#request.pathInfo == '/mcp'}"), ""),

@@ -52,7 +52,7 @@ pub(super) fn check<'a>(
         "`{policy}` names no user, so the clients of one subscription or keyless plan can use each other's signed IDs"
     );
     let remedy = "Assign the attribute `user` in a later step, for example from a header that the authorisation service sets.";
-    Some(Notice::new(NoticeCode::UnnamedCaller, path, message).with_remedy(remedy))
+    Some(Notice::new(NoticeCode::UnsignedIds, path, message).with_remedy(remedy))
 }
 
 /// Returns the steps that name an API's callers, sorted by policy and without their labels. Signed IDs depend on them.
