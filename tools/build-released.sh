@@ -17,10 +17,7 @@ if ! (cd "$place" && ls "$@" >/dev/null 2>&1); then
     trap 'rm -rf "$source"' EXIT
     git -C "$root" archive "$commit" | tar -x -C "$source"
     cd "$source"
-    # Its folder depends on the release.
-    for script in */setup-rocksdb.sh; do
-        [ ! -e "$script" ] || sh "$script"
-    done
+    sh tools/setup-rocksdb.sh
     printf -- '--bin=%s\n' "$@" |
         CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=none xargs cargo build --locked --quiet --target-dir target >&2
     (cd target/debug && mv "$@" "$place/")

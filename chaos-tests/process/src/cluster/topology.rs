@@ -23,7 +23,7 @@ pub struct ClusterSpec {
     pub settings: &'static [&'static str],
     /// Size of the disk of each node, in MiB; the disk of this machine if `None`.
     pub disk_mib: Option<u64>,
-    /// Whether nodes and edges begin with the programs of an earlier release.
+    /// Whether nodes and edges begin with the programs of the latest release.
     pub uses_previous_release: bool,
     /// Whether nodes and edges take turns in the [`REGIONS`].
     pub has_regions: bool,

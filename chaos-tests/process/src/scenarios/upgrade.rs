@@ -15,7 +15,7 @@ use crate::{
 /// Two releases interoperate during a rolling upgrade, and nothing is lost or rejected.
 pub(super) const UPGRADED: Scenario = Scenario {
     name: "upgraded",
-    description: "the nodes of the latest release, the leader last, and then its edges restart with the programs under test",
+    description: "one edge of the latest release, its nodes with the leader last, and then its other edges restart with the programs under test",
     spec: ClusterSpec {
         uses_previous_release: true,
         ..DEFAULT_CLUSTER
@@ -35,6 +35,9 @@ fn run(world: &mut World) -> anyhow::Result<()> {
     world
         .timeline
         .note(format_args!("from {before:?} to {current}"));
+    // An edge that is newer than every node.
+    world.cluster.upgrade_edge(0)?;
+    world.workload.await_deployment()?;
     let leader = world.cluster.leader()?;
     for node in world.cluster.others(leader).into_iter().chain([leader]) {
         world.cluster.upgrade(node)?;
@@ -42,7 +45,7 @@ fn run(world: &mut World) -> anyhow::Result<()> {
         // Includes edges that are older than the node they follow.
         world.workload.await_deployment()?;
     }
-    for edge in 0..world.cluster.edges.len() {
+    for edge in 1..world.cluster.edges.len() {
         world.cluster.upgrade_edge(edge)?;
         world.workload.await_deployment()?;
     }

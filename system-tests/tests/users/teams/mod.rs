@@ -6,7 +6,6 @@ mod audit;
 mod git;
 mod inheritance;
 mod publishers;
-mod released;
 mod reviews;
 
 use serde_json::{Value, json};
