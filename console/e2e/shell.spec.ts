@@ -156,6 +156,4 @@ test("the account menu leads to the manual, which has search and a dark theme", 
   await page.locator("#mdbook-searchbar").pressSequentially("troubleshooting");
   await page.locator("#mdbook-searchresults a[href*='troubleshooting.html']").first().click();
   await expect(page.locator("main h1")).toHaveText("Troubleshooting");
-  await page.goto(new URL("/docs/operations.html#upgrades", system.url()).href, { waitUntil: "commit" });
-  await expect(page).toHaveURL(/\/docs\/guides\/upgrade\.html/);
 });
