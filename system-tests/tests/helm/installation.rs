@@ -188,12 +188,9 @@ fn an_upgrade_keeps_the_majority_without_cluster_wide_objects() -> anyhow::Resul
 fn a_cluster_formed_by_hand_gets_the_job_only_with_a_token() -> anyhow::Result<()> {
     let (release, name) = (Release::new("tidegate")?, "tidegate-control");
     release.helm("install", "", "setup.enabled=false")?;
-    // As chart 0.2.0 leaves it, after two nodes were removed.
+    // As the latest release leaves such a cluster, after two nodes were removed.
     let mut nodes = release.get("StatefulSet", name)?;
-    let annotations = nodes["metadata"]["annotations"].as_object_mut();
-    annotations
-        .context("annotations")?
-        .remove("tidegate/voters");
+    nodes["metadata"]["annotations"]["tidegate/formed-by-hand"] = json!("true");
     let path = format!("{}/{name}", release.path("StatefulSet"));
     release.kubernetes.call("PUT", &path, Some(&nodes))?;
     release.set_status(

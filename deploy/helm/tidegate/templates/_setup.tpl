@@ -6,13 +6,13 @@
 {{- if and .Values.control.enabled (dig "enabled" true $setup) (or .Values.control.bootstrap $setup.server) }}true{{ end }}
 {{- end }}
 
-{{/* Not empty while a cluster that was formed by hand has no token for the job. Its upgrades need no right to create Roles. */}}
+{{/* Not empty while a cluster that was formed by hand has no token for the job. Its upgrades need no right to create Roles.
+The StatefulSet carries that mark from one upgrade to the next. */}}
 {{- define "tidegate.setup.deferred" -}}
 {{- $name := include "tidegate.name" . }}
 {{- $live := lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-control") }}
 {{- $annotations := dig "metadata" "annotations" dict $live }}
-{{- $predatesJob := and (dig "status" "readyReplicas" 0 $live) (not (hasKey $annotations "tidegate/voters")) }}
-{{- if and .Values.control.bootstrap (or $predatesJob (hasKey $annotations "tidegate/formed-by-hand")) }}
+{{- if and .Values.control.bootstrap (hasKey $annotations "tidegate/formed-by-hand") }}
   {{- if not (lookup "v1" "Secret" .Release.Namespace (print $name "-admin")) }}true{{ end }}
 {{- end }}
 {{- end }}

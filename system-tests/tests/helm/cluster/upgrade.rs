@@ -9,7 +9,8 @@ use tidegate_testkit::{
 use super::fixture::{CHART, NEXT_TAG, Operator, REPOSITORY, guide, retry};
 use crate::manual::page::substitute;
 
-/// The commit of release 0.2.0, whose chart has no setup job. Its notes form a cluster by hand.
+/// A commit whose chart has no setup job: its notes form a cluster by hand. The values of such an installation lack many keys,
+/// because `--reuse-values` never adds one.
 const MANUAL_CHART_COMMIT: &str = "b397792f";
 
 #[test]
@@ -60,7 +61,9 @@ fn the_released_chart_upgrades_in_place() -> anyhow::Result<()> {
 fn a_cluster_that_was_formed_by_hand_upgrades_in_place() -> anyhow::Result<()> {
     let released = Image::tidegate("released", &latest_programs()?);
     Operator::run(&[released], |operator| {
-        install_by_hand(operator, "./manual", "--set image.tag=released")?;
+        install_by_hand(operator)?;
+        unpack_chart(operator, LATEST, "released")?;
+        operator.sh("helm upgrade tidegate ./released --reuse-values --wait")?;
         let voters = operator.await_healthy()?;
         operator.under_traffic(|| {
             upgrade(operator)?;
@@ -78,23 +81,6 @@ fn a_cluster_that_was_formed_by_hand_upgrades_in_place() -> anyhow::Result<()> {
             })?;
             operator.await_healthy().map(drop)
         })
-    })
-}
-
-#[test]
-#[ignore = "starts a Kubernetes cluster"]
-fn a_script_for_the_manual_chart_works_beside_the_setup_job() -> anyhow::Result<()> {
-    Operator::run(&[], |operator| {
-        let backup = "--set control.backup.enabled=true,control.backup.existingClaim=backups";
-        install_by_hand(operator, CHART, backup)?;
-        operator.await_healthy()?;
-        operator.sh(&guide("Keys")?)?;
-        operator.sh("cmp root.key tidegate-keys/root.key
-             kubectl create job setup-now --from cronjob/tidegate-setup
-             kubectl wait job/setup-now --for condition=Complete --timeout 5m
-             kubectl rollout restart deployment tidegate-edge")?;
-        operator.await_healthy()?;
-        operator.deploy("orders")
     })
 }
 
@@ -149,12 +135,11 @@ fn unpack_chart(operator: &Operator<'_>, commit: &str, folder: &str) -> anyhow::
     Ok(())
 }
 
-/// Installs `chart`, and follows the notes of the chart without a setup job, which it unpacks as `./manual`.
-fn install_by_hand(operator: &Operator<'_>, chart: &str, flags: &str) -> anyhow::Result<()> {
+/// Installs the chart without a setup job, and follows its notes.
+fn install_by_hand(operator: &Operator<'_>) -> anyhow::Result<()> {
     unpack_chart(operator, MANUAL_CHART_COMMIT, "manual")?;
-    let preview = operator.sh(&format!(
-        "helm install tidegate ./manual -f values.yaml --dry-run=client {flags}"
-    ))?;
+    let install = "helm install tidegate ./manual -f values.yaml --set image.tag=released";
+    let preview = operator.sh(&format!("{install} --dry-run=client"))?;
     let (_, notes) = preview.split_once("\nNOTES:").context("no notes")?;
     let commands: Vec<_> = notes
         .lines()
@@ -167,7 +152,7 @@ fn install_by_hand(operator: &Operator<'_>, chart: &str, flags: &str) -> anyhow:
     )?;
     // A failure inside a list with `&&` does not end the script.
     operator.sh(&format!(
-        "helm install tidegate {chart} -f values.yaml {flags}
+        "{install}
          kubectl wait --for=create pod/tidegate-control-0 --timeout 5m
          {script}
          test -s tidegate-keys/root.key

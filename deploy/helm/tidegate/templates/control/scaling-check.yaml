@@ -8,7 +8,7 @@
   {{- /* A ready node has a majority. So if no more are ready than remain, the others were removed by hand. */}}
   {{- if and (lt $after $before) (or (eq $ready 0) (gt $ready $after)) }}
     {{- $most := min $before 5 }}
-    {{- $voters := dig "metadata" "annotations" "tidegate/voters" ($control.bootstrap | ternary $most 0) $live | int }}
+    {{- $voters := dig "metadata" "annotations" "tidegate/voters" $most $live | int }}
     {{- /* The annotation is only a target until the job of the last upgrade has succeeded. */}}
     {{- with dig "metadata" "annotations" "tidegate/setup-job" "" $live }}
       {{- if not (lookup "batch/v1" "Job" $.Release.Namespace . | dig "status" "succeeded" 0) }}
