@@ -320,6 +320,8 @@ codes! {
             => "Replace that member, or change its address as the message describes.",
         MemberUnreachable = "MEMBER_UNREACHABLE": "A member is unreachable, so its release is unknown."
             => "Restart or remove that member.",
+        EdgesOutdated = "EDGES_OUTDATED": "Connected edges run a release without the new feature level."
+            => "Upgrade or stop the edges that the message names.",
         MembersUnchanged = "MEMBERS_UNCHANGED": "The membership change was rejected."
             => "Remove the cause that the message names.",
         MembersUnknown = "MEMBERS_UNKNOWN": "The outcome of the membership change is unknown."
