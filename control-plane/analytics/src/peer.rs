@@ -56,6 +56,7 @@ impl PeerStore {
         };
         let message = status.message();
         match status.code() {
+            // A node that stores no analytics lacks the service.
             Code::Unimplemented => Ok(None),
             Code::OutOfRange => Err(StoreError::TooExpensive),
             Code::InvalidArgument => Err(StoreError::InvalidBatch(message.to_owned())),

@@ -79,7 +79,7 @@ pub(super) fn rollups(query: &RollupQuery, after: Option<Value>) -> Value {
         Dimension::StatusClass => "status_class",
         dimension => schema::column(dimension),
     };
-    // Documents of an earlier release have no region.
+    // Stored documents can lack a region.
     let mut sources = vec![json!({"group": {"terms": {"field": group, "missing_bucket": true}}})];
     if query.interval_ms > 0 {
         let interval = format!("{}ms", query.interval_ms);

@@ -151,7 +151,7 @@ impl OpenSearch {
                     .current()
                     .send(Method::PUT, &path, template.to_string())
                     .await?;
-                // An earlier release may have created the current indices, without the newer fields.
+                // A template applies only to new indices, and existing ones can lack fields.
                 let path = format!(
                     "{}/_mapping?allow_no_indices=true&ignore_unavailable=true",
                     kind.pattern(&self.prefix)

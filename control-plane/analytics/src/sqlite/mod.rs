@@ -10,8 +10,8 @@
 mod batches;
 mod connection;
 mod evictions;
-mod format;
 mod histogram;
+mod migration;
 mod records;
 mod rollup_files;
 mod rollup_reads;

@@ -7,10 +7,7 @@ use prost::Message as _;
 use rusqlite::{Connection, Row, params_from_iter, types::Type};
 use tidegate_proto::analytics::v1::{LogQuery, LogRecord};
 
-use super::{
-    format::Format,
-    sql::{self, Clause},
-};
+use super::sql::{self, Clause};
 
 type TextField = fn(&mut LogRecord) -> &mut String;
 
@@ -41,7 +38,7 @@ const TEXTS: [(&str, TextField); 14] = [
 
 /// The indexes of a full segment. With the status and the method in them, common combinations of
 /// filters read no record that does not match.
-const INDEXES: [&[&str]; 11] = [
+const INDEXES: [&[&str]; 13] = [
     &["api_id", "status", "method"],
     &["application_id", "status", "method"],
     &["plan_id", "status", "method"],
@@ -53,6 +50,8 @@ const INDEXES: [&[&str]; 11] = [
     &["type"],
     &["failed"],
     &["latency_us"],
+    &["region", "status"],
+    &["trace_id"],
 ];
 
 static COLUMNS: LazyLock<String> = LazyLock::new(|| {
@@ -60,32 +59,26 @@ static COLUMNS: LazyLock<String> = LazyLock::new(|| {
     format!("{}, {}, rest", NUMBERS.join(", "), texts.join(", "))
 });
 
+/// The region and the trace ID are also in `rest`, from which they are read.
 pub(super) fn schema() -> String {
     let columns = &*COLUMNS;
-    format!("CREATE TABLE records ({columns}); CREATE INDEX by_time_ms ON records (time_ms)")
+    format!(
+        "CREATE TABLE records ({columns}, region, trace_id); CREATE INDEX by_time_ms ON records (time_ms)"
+    )
 }
 
-/// Adds the columns of the second format. Their values also stay in the encoded record, so all formats are read alike.
-pub(super) fn upgrade() -> String {
-    ["region", "trace_id"]
-        .map(|name| format!("ALTER TABLE records ADD COLUMN {name} DEFAULT ''"))
-        .join("; ")
-}
-
-/// Builds the indexes, and the statistics by which SQLite chooses among them.
-pub(super) fn index(connection: &Connection) -> rusqlite::Result<()> {
-    let newer: &[&[&str]] = match Format::of(connection)? {
-        Some(Format::V2) => &[&["region", "status"], &["trace_id"]],
-        _ => &[],
-    };
-    let indexes = INDEXES.iter().chain(newer).map(|columns| {
-        let (name, columns) = (columns[0], columns.join(", "));
-        format!("CREATE INDEX by_{name} ON records ({columns});")
+/// Returns the statements that build the missing indexes, and the statistics by which SQLite chooses among them.
+pub(super) fn indexes() -> String {
+    let indexes = INDEXES.map(|columns| {
+        let name = columns[0];
+        let columns = columns.join(", ");
+        format!("CREATE INDEX IF NOT EXISTS by_{name} ON records ({columns});")
     });
-    connection.execute_batch(&format!(
-        "BEGIN; {} ANALYZE records; COMMIT",
-        indexes.collect::<String>()
-    ))
+    format!("{} ANALYZE records", indexes.concat())
+}
+
+pub(super) fn index(connection: &Connection) -> rusqlite::Result<()> {
+    connection.execute_batch(&format!("BEGIN; {}; COMMIT", indexes()))
 }
 
 pub(super) fn is_indexed(connection: &Connection) -> rusqlite::Result<bool> {
@@ -122,10 +115,10 @@ pub(super) fn insert(connection: &Connection, records: Vec<LogRecord>) -> rusqli
             record.failed.into(),
         ];
         let texts = TEXTS.map(|(_, field)| take(field(&mut record)).into());
-        let newer = [record.region.clone().into(), record.trace_id.clone().into()];
+        let copies = [record.region.clone().into(), record.trace_id.clone().into()];
         let values = numbers.map(sql::number).into_iter().chain(texts);
         insert.execute(params_from_iter(
-            values.chain([record.encode_to_vec().into()]).chain(newer),
+            values.chain([record.encode_to_vec().into()]).chain(copies),
         ))?;
     }
     Ok(())

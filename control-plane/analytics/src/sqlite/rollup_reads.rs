@@ -13,9 +13,7 @@ use tidegate_telemetry::clock::now_ms;
 use tidegate_wire::analytics::{measures, measures::SUM_NAMES};
 
 use super::{
-    connection,
-    format::Format,
-    histogram,
+    connection, histogram,
     rollup_files::{self, RollupFile},
     rollup_tables::{Columns, RollupTable},
     sql::{self, Clause},
@@ -121,20 +119,9 @@ impl<'a> Sums<'a> {
         clause: &Clause,
         (period_ms, from_ms, to_ms): (u64, u64, u64),
     ) -> rusqlite::Result<()> {
-        let format = Format::of(connection)?.unwrap_or(Format::V1);
-        if format == Format::V1
-            && self
-                .query
-                .filter
-                .iter()
-                .any(|filter| !filter.regions.is_empty())
-        {
-            return Ok(());
-        }
-        let sums = table.sums(format);
+        let sums = table.sums();
         let group = match self.query.group_by() {
             Dimension::Unspecified => "NULL",
-            Dimension::Region if format == Format::V1 => "''",
             dimension => schema::column(dimension),
         };
         // With the times as a list SQLite seeks each API, and does not scan the rows of all.
@@ -161,7 +148,7 @@ impl<'a> Sums<'a> {
         while let Some(row) = rows.next()?
             && self.cells.len() <= CELLS_MAX
         {
-            self.add(row, table.positions(format))?;
+            self.add(row, table.positions())?;
         }
         Ok(())
     }

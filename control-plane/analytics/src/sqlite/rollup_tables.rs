@@ -6,15 +6,14 @@
 //! Rows with the usage of LLM calls have more columns, and go to `NAME_llm` instead of `NAME`, so that other traffic
 //! does not pay for these columns. A query reads both.
 //!
-//! The counts of Kafka requests and records go to `NAME_kafka`. The rest of their row stays in `NAME`, where releases that
-//! do not know that table find it.
+//! The counts of Kafka requests and records go to `NAME_kafka`. The rest of their row stays in `NAME`.
 
 use std::ops::Range;
 
 use tidegate_proto::analytics::v1::{Dimension, Measures, RollupQuery, Table};
 use tidegate_wire::analytics::measures::{self, KAFKA_SUMS, LLM_SUMS, SUM_NAMES};
 
-use super::{format::Format, rollup_files::RollupFile};
+use super::rollup_files::RollupFile;
 use crate::schema::{self, TABLES};
 
 /// The tables that have a `NAME_total`. In the others a key has few statuses.
@@ -94,14 +93,14 @@ impl RollupTable {
         self.columns != Columns::Plain || !TABLES.contains(&self.table)
     }
 
-    pub(super) fn sums(self, format: Format) -> &'static [&'static str] {
-        &SUM_NAMES[self.positions(format)]
+    pub(super) fn sums(self) -> &'static [&'static str] {
+        &SUM_NAMES[self.positions()]
     }
 
     /// Returns where its sums are in [`SUM_NAMES`].
-    pub(super) fn positions(self, format: Format) -> Range<usize> {
+    pub(super) fn positions(self) -> Range<usize> {
         match self.columns {
-            Columns::Plain => 0..format.sums().len(),
+            Columns::Plain => 0..LLM_SUMS.start,
             Columns::Llm => 0..LLM_SUMS.end,
             Columns::Kafka => KAFKA_SUMS,
         }
@@ -118,13 +117,13 @@ impl RollupTable {
     }
 
     /// Time is before the dimensions, so that the rows that are being written share their pages.
-    pub(super) fn key_columns(self, format: Format) -> Vec<&'static str> {
+    pub(super) fn key_columns(self) -> Vec<&'static str> {
         let dimensions = schema::dimensions(self.table).iter();
         let columns = ["period_ms", "time_ms", "environment", "api_id"].into_iter();
         let columns = columns.chain(dimensions.map(|one| schema::column(*one)));
         columns
             .chain(self.has_status.then_some("status"))
-            .chain((format == Format::V2).then_some("region"))
+            .chain(["region"])
             .collect()
     }
 }

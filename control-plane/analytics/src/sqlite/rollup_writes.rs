@@ -7,9 +7,7 @@ use tidegate_proto::analytics::v1::Measures;
 use tidegate_wire::analytics::measures;
 
 use super::{
-    batches, connection,
-    format::Format,
-    histogram,
+    batches, connection, histogram,
     rollup_files::RollupFile,
     rollup_tables::{Columns, RollupTable},
     sql,
@@ -23,7 +21,7 @@ use crate::{
 fn upsert(table: RollupTable) -> String {
     // An overflow would turn a column into a float.
     let sums: Vec<_> = table
-        .sums(Format::V2)
+        .sums()
         .iter()
         .map(|sum| format!("{sum} = min({sum} + excluded.{sum}, {})", 1_i64 << 61))
         .collect();
@@ -31,43 +29,22 @@ fn upsert(table: RollupTable) -> String {
         "INSERT INTO {} VALUES ({}) ON CONFLICT DO UPDATE SET {},
          histogram = add_histograms(histogram, excluded.histogram)",
         table.name(),
-        sql::placeholders(table.key_columns(Format::V2).len() + sums.len() + 1),
+        sql::placeholders(table.key_columns().len() + sums.len() + 1),
         sums.join(", ")
     )
 }
 
-fn create(table: RollupTable, format: Format) -> String {
-    let (name, key, sums) = (
-        table.name(),
-        table.key_columns(format).join(", "),
-        table.sums(format).join(", "),
-    );
+pub(super) fn create(table: RollupTable) -> String {
+    let name = table.name();
+    let key = table.key_columns().join(", ");
+    let sums = table.sums().join(", ");
     format!(
         "CREATE TABLE IF NOT EXISTS {name} ({key}, {sums}, histogram, PRIMARY KEY ({key})) WITHOUT ROWID"
     )
 }
 
-/// Copies a table of the first format, whose primary key cannot be altered. Its rows get no region.
-fn upgrade(table: RollupTable) -> String {
-    let (name, key, sums) = (
-        table.name(),
-        table.key_columns(Format::V1).join(", "),
-        Format::V1.sums(),
-    );
-    let (zeros, sums) = (
-        "0, ".repeat(Format::V2.sums().len() - sums.len()),
-        sums.join(", "),
-    );
-    format!(
-        "ALTER TABLE {name} RENAME TO old; {}; INSERT INTO {name} SELECT {key}, '', {sums}, {zeros}histogram FROM old; DROP TABLE old",
-        create(table, Format::V2)
-    )
-}
-
 pub(super) fn open(path: &Path, file: RollupFile) -> rusqlite::Result<Connection> {
-    let tables: Vec<_> = RollupTable::all(file)
-        .map(|table| create(table, Format::V1))
-        .collect();
+    let tables: Vec<_> = RollupTable::all(file).map(create).collect();
     let connection = connection::open_to_write(path, &tables.join("; "))?;
     histogram::register(&connection)?;
     Ok(connection)
@@ -79,12 +56,6 @@ pub(super) fn write(
     file: RollupFile,
     batches: &[Rows],
 ) -> rusqlite::Result<()> {
-    Format::upgrade(connection, || {
-        RollupTable::all(file)
-            .map(upgrade)
-            .collect::<Vec<_>>()
-            .join("; ")
-    })?;
     let transaction = connection.transaction()?;
     let day = file.day_ms..file.day_ms + DAY_MS;
     let mut tables = BTreeMap::<_, BTreeMap<_, Measures>>::new();
@@ -118,7 +89,7 @@ pub(super) fn write(
     }
     for (table, sums) in tables {
         if table.is_lazy() {
-            transaction.execute_batch(&create(table, Format::V2))?;
+            transaction.execute_batch(&create(table))?;
         }
         let mut upsert = transaction.prepare_cached(&upsert(table))?;
         for ((times, environment, api_id, dimensions, status, region), total) in sums {
@@ -129,7 +100,7 @@ pub(super) fn write(
             values.extend(status.iter().map(|value| value as &dyn ToSql));
             values.push(region);
             values.extend(
-                numbers[table.positions(Format::V2)]
+                numbers[table.positions()]
                     .iter()
                     .map(|value| value as &dyn ToSql),
             );

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use rusqlite::Connection;
 use tidegate_proto::analytics::v1::{LogPage, LogQuery};
 
-use super::{batches, connection, format::Format, records, sql::Clause};
+use super::{batches, connection, records, sql::Clause};
 use crate::{
     StoreError, condition,
     rows::Rows,
@@ -47,14 +47,23 @@ pub(super) struct OpenSegment {
     connection: Connection,
 }
 
+/// Returns the numbers of the segments in `folder`.
+pub(super) fn numbers(folder: &Path) -> io::Result<Vec<u64>> {
+    let names = connection::list(folder, "logs-")?;
+    Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
+}
+
+pub(super) fn path(folder: &Path, number: u64) -> PathBuf {
+    folder.join(format!("logs-{number:08}.sqlite"))
+}
+
 impl Segments {
     pub(super) fn load(folder: &Path, now_ms: u64) -> io::Result<Self> {
         let segments = Self {
             folder: folder.to_owned(),
             extents: Mutex::default(),
         };
-        for name in connection::list(folder, "logs-")? {
-            let Ok(number) = name.parse() else { continue };
+        for number in numbers(folder)? {
             let deadline = Instant::now() + QUERY_TIMEOUT;
             let extent = connection::read(&segments.path(number), deadline, records::extent);
             // It may have any record, so searches report the error until it expires or is deleted.
@@ -72,7 +81,7 @@ impl Segments {
     }
 
     pub(super) fn path(&self, number: u64) -> PathBuf {
-        self.folder.join(format!("logs-{number:08}.sqlite"))
+        path(&self.folder, number)
     }
 
     pub(super) fn extents(&self) -> Vec<(u64, Extent)> {
@@ -121,7 +130,6 @@ impl Segments {
     ) -> Result<(), StoreError> {
         let path = self.path(open.number);
         let failed = |error: rusqlite::Error| StoreError::in_file(&path, &error);
-        Format::upgrade(&open.connection, records::upgrade).map_err(failed)?;
         let transaction = open.connection.transaction().map_err(failed)?;
         for batch in batches {
             let times = || batch.records.iter().map(|record| record.time_ms);
@@ -199,11 +207,6 @@ impl Segments {
         segments.sort_by_key(|(_, extent)| Reverse(extent.last_ms));
         let clause = Clause::of(&condition::of_logs(query));
         let mut page = LogPage::default();
-        let needs_v2 = query.filter.iter().any(|filter| !filter.regions.is_empty())
-            || query
-                .log_filter
-                .iter()
-                .any(|filter| !filter.trace_ids.is_empty());
         for (number, extent) in segments {
             let is_complete = page.records.len() >= query.limit as usize
                 && page
@@ -215,9 +218,6 @@ impl Segments {
                 break;
             }
             connection::read(&self.path(number), deadline, |connection| {
-                if needs_v2 && Format::of(connection)? == Some(Format::V1) {
-                    return Ok(());
-                }
                 let mut may_match = true;
                 if uncounted > 0 {
                     let count = records::count(connection, &clause, uncounted)?;

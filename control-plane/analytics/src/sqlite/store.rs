@@ -21,7 +21,7 @@ use tidegate_telemetry::{clock::now_ms, tasks};
 use tokio::sync::{OnceCell, oneshot, watch};
 
 use super::{
-    evictions, rollup_reads,
+    evictions, migration, rollup_reads,
     segments::Segments,
     writer::{Job, Writer},
 };
@@ -76,7 +76,7 @@ impl Sqlite {
         self.start().await.is_ok()
     }
 
-    /// Lists the files and starts the writer, unless that is done.
+    /// Migrates and lists the files and starts the writer, unless that is done.
     async fn start(&self) -> Result<&(Arc<Segments>, SyncSender<Job>), StoreError> {
         let start = || async {
             let (folder, status) = (self.folder.clone(), self.status.clone());
@@ -87,6 +87,7 @@ impl Sqlite {
                     .mode(0o700)
                     .create(&folder)?;
                 status.send_replace(evictions::read(&folder));
+                migration::run(&folder)?;
                 Segments::load(&folder, now_ms())
             });
             let segments = Arc::new(segments.await??);

@@ -1,6 +1,6 @@
 //! The embedded store.
 
-use std::{fs, path::Path, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, fs, path::Path, sync::Arc, time::Duration};
 
 use tidegate_control_analytics::{Retention, Sqlite, Store, StoreError};
 use tidegate_proto::{
@@ -185,7 +185,7 @@ fn convert_to_first_format(path: &Path) {
 }
 
 #[tokio::test]
-async fn files_of_the_first_format_lose_nothing_in_their_upgrade() {
+async fn files_of_the_first_format_lose_nothing_in_their_migration() {
     let folder = tempfile::tempdir().unwrap();
     let formats = || {
         let format = |name: String| -> u32 {
@@ -194,7 +194,10 @@ async fn files_of_the_first_format_lose_nothing_in_their_upgrade() {
                 .pragma_query_value(None, "user_version", |row| row.get(0))
                 .unwrap()
         };
-        files(folder.path(), "").into_iter().map(format).max()
+        files(folder.path(), "")
+            .into_iter()
+            .map(format)
+            .collect::<BTreeSet<_>>()
     };
     let requests = traffic::requests(200, now_ms() - HOUR_MS, now_ms());
     let mut batches = traffic::batches(&requests, 10);
@@ -205,14 +208,16 @@ async fn files_of_the_first_format_lose_nothing_in_their_upgrade() {
         edge_batch.batch.as_mut().unwrap().region.clear();
     }
     write(&*open(folder.path(), RETENTION), &batches).await;
+    assert_eq!(formats(), [2].into());
     for name in files(folder.path(), "") {
         convert_to_first_format(&folder.path().join(name));
     }
-    assert_eq!(formats(), Some(1));
+    assert_eq!(formats(), [1].into());
 
     let store = open(folder.path(), RETENTION);
+    store.status().await.unwrap();
+    assert_eq!(formats(), [2].into());
     write(&*store, &[later.clone(), batches].concat()).await;
-    assert_eq!(formats(), Some(2));
     let expected = in_environment_one(&requests);
     assert_eq!(counts(&store).await, (expected, expected));
     let request = QueryAnalyticsRequest {
