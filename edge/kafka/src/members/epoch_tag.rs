@@ -4,8 +4,7 @@
 //! gets the same epoch there. After a rollback, its former group would accept it with the positions of the other log.
 //! The epoch is the only value that all clients take from the coordinator and repeat in each heartbeat and commit.
 //!
-//! Edges of 0.2.0 do not remove tags, so members get one only for a while: those that were fenced after a move, and after
-//! a switch of clusters all of them, unless such an edge serves the API.
+//! Members get a tag only for a while: those that were fenced after a move, and after a switch of clusters all of them.
 
 use std::collections::BTreeSet;
 

@@ -34,7 +34,7 @@ struct Member {
 #[derive(Debug, PartialEq, Eq)]
 enum State {
     Current,
-    /// It joined without renaming or through an edge of 0.2.0. It is current while it names only these topics.
+    /// It joined without renaming. It is current while it names only these topics.
     Unstamped(BTreeSet<String>),
     /// The edge cannot judge it, and leaves that to the coordinator.
     Unknown,

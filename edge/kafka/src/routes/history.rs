@@ -36,10 +36,6 @@ pub(crate) struct LastCluster {
     /// Whether a transactional producer without a tag may be of a former cluster. That never expires: it does not
     /// learn that its transaction has timed out there, and can commit at any later time.
     pub(crate) fences_untagged: bool,
-    /// Whether the control plane had turned tags on at the latest check.
-    had_tags: bool,
-    /// Whether they were off at any check, so that this edge may have taken over the producers of an older one.
-    has_lacked_tags: bool,
     /// When `id` replaced another one. Unlike `switched_ms`, it ignores new addresses of the same cluster.
     replaced_ms: Option<u64>,
     /// When this edge itself saw that. It is reported to the control plane, so a restart must not change it.
@@ -111,17 +107,10 @@ impl ClusterHistory {
     ) -> bool {
         let id = id.map(|id| shorten_id(&id));
         let last = self.0.entry(api.to_owned()).or_default();
-        let has_tags = tags != ProducerTags::Off;
-        last.has_lacked_tags |= !has_tags;
-        let is_toggled = std::mem::replace(&mut last.had_tags, has_tags) != has_tags;
-        if is_toggled && !has_tags {
-            // An older edge has joined since the switch, and its producers have no tags.
-            last.fences_untagged = false;
-        }
         let is_later = switched_ms > last.switched_ms;
         last.switched_ms = last.switched_ms.max(switched_ms);
         if id.is_none() || id == last.id {
-            return is_later || is_toggled;
+            return is_later;
         }
         if let Some(former) = last.id.as_deref() {
             tracing::warn!(
@@ -133,7 +122,7 @@ impl ClusterHistory {
             last.begin_switch();
         }
         last.fences_untagged = match tags {
-            ProducerTags::Off | ProducerTags::Issued => last.id.is_some(),
+            ProducerTags::Issued => last.id.is_some(),
             ProducerTags::Required => last.switched_ms.is_some(),
         };
         // Without a former ID, this is the time of an announced switch.
@@ -143,10 +132,10 @@ impl ClusterHistory {
     }
 
     /// Begins a switch because all other edges have reported other clusters, as in a failover to a new region. Every running
-    /// client then comes from one of those, unless older edges, which report nothing, have used this cluster.
+    /// client then comes from one of those.
     pub(super) fn record_unreported(&mut self, api: &str) {
         let last = self.0.get_mut(api);
-        if let Some(last) = last.filter(|last| !last.has_lacked_tags && last.changed_ms.is_none()) {
+        if let Some(last) = last.filter(|last| last.changed_ms.is_none()) {
             tracing::info!(
                 tidegate.api.id = api,
                 current = last.id.as_deref(),
@@ -184,16 +173,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn untagged_producers_are_fenced_from_a_switch_until_an_older_edge_joins() {
-        use ProducerTags::{Issued, Off, Required};
+    fn untagged_producers_are_fenced_from_a_switch_on() {
+        use ProducerTags::{Issued, Required};
 
         for (steps, expected) in [
-            ([("a", Off), ("b", Issued), ("b", Issued)], true),
-            ([("a", Off), ("a", Issued), ("a", Required)], false),
-            // Older edges were running at the switch, or came later.
-            ([("a", Off), ("b", Off), ("b", Off)], true),
-            ([("a", Off), ("b", Off), ("b", Issued)], true),
-            ([("a", Off), ("b", Required), ("b", Off)], false),
+            ([("a", Issued), ("b", Issued), ("b", Issued)], true),
+            ([("a", Issued), ("a", Issued), ("a", Required)], false),
+            ([("a", Issued), ("b", Required), ("a", Issued)], true),
             // The edge has started long after the change.
             ([("b", Required); 3], true),
             ([("b", Issued); 3], false),
@@ -226,7 +212,7 @@ mod tests {
                     "orders",
                     Some(id.to_owned()),
                     announced_ms,
-                    ProducerTags::Off,
+                    ProducerTags::Issued,
                 );
             }
             let last = history.get("orders").unwrap();
@@ -235,10 +221,22 @@ mod tests {
     }
 
     #[test]
+    fn unknown_fields_of_the_file_are_ignored() {
+        let file = r#"{"orders": {"id": "a", "fences_untagged": true, "had_tags": true}}"#;
+        let history: ClusterHistory = serde_json::from_str(file).unwrap();
+        assert!(history.get("orders").unwrap().fences_untagged);
+    }
+
+    #[test]
     fn the_file_is_bounded_and_outlasts_a_failed_write() {
         let directory = tempfile::tempdir().unwrap();
         let (path, mut history) = (directory.path().join("history"), ClusterHistory::default());
-        history.record("orders", Some("x".repeat(30_000)), None, ProducerTags::Off);
+        history.record(
+            "orders",
+            Some("x".repeat(30_000)),
+            None,
+            ProducerTags::Issued,
+        );
         history.write(&path).unwrap();
         assert!(fs::metadata(&path).unwrap().len() < 1000);
 

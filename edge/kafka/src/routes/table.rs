@@ -157,10 +157,6 @@ impl KafkaApi {
         self.endpoint_count > 1 || self.switched_ms.is_some()
     }
 
-    pub(crate) fn tags_producers(&self) -> bool {
-        self.producer_tags != ProducerTags::Off
-    }
-
     /// Returns true if clients admitted by `other` under `plan` would authenticate with the same
     /// credentials and reach the same brokers at the same advertised addresses. With encryption the rules must be
     /// the same too, or their connections could store plaintext or deliver ciphertext.
@@ -461,7 +457,7 @@ fn compile_api(
             moved_ms: None,
             switched_ms: None,
             rejoin_ms: None,
-            producer_tags: ProducerTags::Off,
+            producer_tags: ProducerTags::default(),
             known_clusters: KnownClusters::default(),
             published_switch_ms: None,
             missed_move_ms: None,

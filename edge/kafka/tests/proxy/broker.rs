@@ -34,8 +34,6 @@ pub(crate) struct BrokerMetadata {
     /// Highest supported version of any request.
     pub(crate) newest: i16,
     pub(crate) cluster_id: &'static str,
-    /// False for a broker before Kafka 3.6.
-    pub(crate) verifies_transactions: bool,
 }
 
 /// One end of a connection, frame by frame.
@@ -92,7 +90,6 @@ impl Broker {
             brokers: vec![(7, address)],
             newest: i16::MAX,
             cluster_id: "scripted",
-            verifies_transactions: true,
         }));
         let (sender, connections) = mpsc::unbounded_channel();
         let known = Arc::clone(&about);
@@ -174,13 +171,12 @@ fn versions(version: i16, about: &BrokerMetadata) -> Struct {
         let (first, last) = schema::versions(key).unwrap();
         // As brokers advertise it, though they support none before 3.
         let first = if key == ApiKey::PRODUCE { 0 } else { first };
-        let newest = match key {
-            ApiKey::ADD_PARTITIONS_TO_TXN if !about.verifies_transactions => 3,
-            _ => about.newest,
-        };
         one.set("ApiKey", Value::Int(key.0.into()));
         one.set("MinVersion", Value::Int(first.into()));
-        one.set("MaxVersion", Value::Int(last.min(newest).max(first).into()));
+        one.set(
+            "MaxVersion",
+            Value::Int(last.min(about.newest).max(first).into()),
+        );
         Value::Struct(one)
     });
     let keys = keys.collect();

@@ -10,7 +10,7 @@ use tidegate_kafka_codec::{
     records::{Compression, NewBatch, Record},
     response, response_body,
 };
-use tidegate_model::{KnownCluster, ProducerTags, SharedObjects, SwitchTimes};
+use tidegate_model::{KnownCluster, SharedObjects, SwitchTimes};
 use tidegate_testkit::kafka::own_address;
 use tokio::net::TcpListener;
 
@@ -65,9 +65,8 @@ fn start_with(apis: &[Json], history: Option<&Path>) -> Edge {
     })
 }
 
-/// Deploys with what the control plane publishes if no edge is older.
-fn deploy_with_tags(edge: &Edge, api: Json, announces_switch: bool) {
-    let times = SwitchTimes::default().after(std::iter::empty(), |_| announces_switch, now_ms());
+fn deploy_with_announced_switch(edge: &Edge, api: Json) {
+    let times = SwitchTimes::default().after(std::iter::empty(), |_| true, now_ms());
     deploy_with_times(edge, api, times);
 }
 
@@ -83,12 +82,7 @@ fn deploy_with_known(edge: &Edge, broker: &Broker, id: &str, changed_ms: Option<
     deploy_with_times(edge, api(&[broker]), times);
 }
 
-fn deploy_with_times(edge: &Edge, api: Json, mut times: SwitchTimes) {
-    times.producer_tags = ProducerTags::Issued;
-    publish(edge, api, times);
-}
-
-fn publish(edge: &Edge, api: Json, times: SwitchTimes) {
+fn deploy_with_times(edge: &Edge, api: Json, times: SwitchTimes) {
     let shared = SharedObjects {
         switch_times: [("orders".to_owned(), times)].into(),
         ..SharedObjects::default()
@@ -239,7 +233,6 @@ async fn assert_fenced(edge: &Edge, broker: &mut Broker, id: i64) {
 async fn a_transactional_producer_can_use_any_edge_but_only_its_own_cluster() {
     let (mut own, mut other) = (cluster("first").await, cluster("second").await);
     let issuing = start(api(&[&own, &other]), None);
-    deploy_with_tags(&issuing, api(&[&own, &other]), false);
     let mut connection = Connection::open(&issuing, &mut own).await;
     let id = issued_id(&mut connection, INIT, -1).await;
     assert_eq!(issued_id(&mut connection, END, id).await, id);
@@ -264,7 +257,7 @@ async fn a_transactional_producer_can_use_any_edge_but_only_its_own_cluster() {
 }
 
 #[tokio::test]
-async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() {
+async fn a_producer_without_a_tag_is_fenced_only_by_another_cluster_id() {
     let directory = tempfile::tempdir().unwrap();
     let history = directory.path().join("history");
     let (old, mut same, mut other) = (
@@ -274,50 +267,33 @@ async fn an_older_transactional_producer_is_fenced_only_by_another_cluster_id() 
     );
     let edge = start(api(&[&old]), Some(&history));
     until_saved(&history, "first").await;
-    deploy_with_tags(&edge, api(&[&same]), true);
+    deploy_with_announced_switch(&edge, api(&[&same]));
     let mut connection = Connection::open(&edge, &mut same).await;
     assert_ne!(issued_id(&mut connection, END, 3).await, 3);
 
-    deploy_with_tags(&edge, api(&[&other]), true);
+    deploy_with_announced_switch(&edge, api(&[&other]));
     until_saved(&history, "second").await;
     assert_fenced(&edge, &mut other, 3).await;
 }
 
 #[tokio::test]
-async fn after_a_switch_without_tags_a_producer_cannot_write_as_its_successor() {
+async fn after_an_unannounced_switch_a_producer_cannot_write_as_its_successor() {
     let directory = tempfile::tempdir().unwrap();
     let history = directory.path().join("history");
     let (mut old, mut new) = (cluster("first").await, cluster("second").await);
     let edge = start(api(&[&old]), Some(&history));
     until_saved(&history, "first").await;
     let mut connection = Connection::open(&edge, &mut old).await;
-    assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
+    let predecessor = issued_id(&mut connection, INIT, -1).await;
 
     edge.deploy(&[api(&[&new])]);
     until_saved(&history, "second").await;
     let mut connection = Connection::open(&edge, &mut new).await;
     let successor = issued_id(&mut connection, INIT, -1).await;
-    assert_fenced(&edge, &mut new, 3).await;
+    for id in [predecessor, 3] {
+        assert_fenced(&edge, &mut new, id).await;
+    }
     assert_eq!(issued_id(&mut connection, END, successor).await, successor);
-}
-
-#[tokio::test]
-async fn after_a_switch_an_old_broker_gets_no_transaction_until_tags_turn_on() {
-    let directory = tempfile::tempdir().unwrap();
-    let history = directory.path().join("history");
-    let (old, mut new) = (cluster("first").await, cluster("second").await);
-    new.about.lock().unwrap().verifies_transactions = false;
-    let edge = start(api(&[&old]), Some(&history));
-    until_saved(&history, "first").await;
-    edge.deploy(&[api(&[&new])]);
-    until_saved(&history, "second").await;
-    assert_fenced(&edge, &mut new, 3).await;
-
-    deploy_with_tags(&edge, api(&[&new]), false);
-    let mut connection = Connection::open(&edge, &mut new).await;
-    let successor = issued_id(&mut connection, INIT, -1).await;
-    assert_eq!(issued_id(&mut connection, END, successor).await, successor);
-    assert_fenced(&edge, &mut new, 3).await;
 }
 
 #[tokio::test]
@@ -343,27 +319,22 @@ async fn a_new_edge_follows_a_switch_that_only_the_reports_of_others_show() {
 
 #[tokio::test]
 async fn a_new_edge_fences_an_untagged_commit_if_reports_show_another_cluster() {
-    use ProducerTags::{Issued, Off};
-
-    for (region, id, tags, is_fenced) in [
-        ("", "first", Off, true),
-        ("", "second", Off, false),
-        ("elsewhere", "first", Issued, true),
-        ("elsewhere", "second", Issued, false),
-        // It may be the first upgraded edge of a region with its own cluster.
-        ("elsewhere", "first", Off, false),
+    for (region, id, is_fenced) in [
+        ("", "first", true),
+        ("", "second", false),
+        ("elsewhere", "first", true),
+        ("elsewhere", "second", false),
     ] {
         let (directory, mut broker) = (tempfile::tempdir().unwrap(), cluster("second").await);
         let history = directory.path().join("history");
         let edge = start_with(&[], Some(&history));
         let mut times = SwitchTimes::default();
-        times.set_producer_tags(tags);
         times.clusters.add(&KnownCluster {
             region: region.to_owned(),
             id: id.to_owned(),
             ..KnownCluster::default()
         });
-        publish(&edge, api(&[&broker]), times);
+        deploy_with_times(&edge, api(&[&broker]), times);
         until_saved(&history, "second").await;
         let mut connection = Connection::open(&edge, &mut broker).await;
         if is_fenced {
@@ -452,7 +423,6 @@ async fn transactions_work_with_large_producer_ids_and_without_a_cluster_id() {
     for cluster_id in ["first", ""] {
         let mut broker = cluster(cluster_id).await;
         let edge = start(api(&[&broker]), None);
-        deploy_with_tags(&edge, api(&[&broker]), false);
         let mut connection = Connection::open(&edge, &mut broker).await;
         for id in [3, 1 << 50, 0x2345_6789_abcd_ef01, i64::MAX] {
             let respond = |body: &mut Struct| body.set("ProducerId", Value::Int(id));
@@ -472,7 +442,6 @@ async fn transactions_work_with_large_producer_ids_and_without_a_cluster_id() {
 async fn a_commit_cannot_reach_another_cluster_before_the_edge_has_noticed_it() {
     let mut broker = cluster("first").await;
     let edge = start(api(&[&broker]), None);
-    deploy_with_tags(&edge, api(&[&broker]), false);
     let mut before = Connection::open(&edge, &mut broker).await;
     let id = issued_id(&mut before, INIT, -1).await;
 
@@ -483,35 +452,17 @@ async fn a_commit_cannot_reach_another_cluster_before_the_edge_has_noticed_it() 
 }
 
 #[tokio::test]
-async fn a_producer_outlasts_tags_turning_on_and_off_unless_its_records_could_be_lost() {
-    for verifies in [true, false] {
-        let mut broker = cluster("first").await;
-        broker.about.lock().unwrap().verifies_transactions = verifies;
-        let edge = start(api(&[&broker]), None);
-        let mut connection = Connection::open(&edge, &mut broker).await;
-        assert_eq!(issued_id(&mut connection, INIT, -1).await, 3);
-
-        // It resumes its commit on another connection.
-        deploy_with_tags(&edge, api(&[&broker]), false);
-        let mut connection = Connection::open(&edge, &mut broker).await;
-        let tagged = issued_id(&mut connection, END, 3).await;
-        assert_ne!(tagged, 3);
-
-        edge.deploy(&[api(&[&broker])]);
-        let mut connection = Connection::open(&edge, &mut broker).await;
-        if verifies {
-            assert_eq!(issued_id(&mut connection, END, tagged).await, 3)
-        } else {
-            assert_request_is_fenced(&mut connection, END, tagged).await
-        }
-    }
+async fn a_producer_that_has_begun_without_an_edge_gets_a_tag_with_its_commit() {
+    let mut broker = cluster("first").await;
+    let edge = start(api(&[&broker]), None);
+    let mut connection = Connection::open(&edge, &mut broker).await;
+    assert_ne!(issued_id(&mut connection, END, 3).await, 3);
 }
 
 #[tokio::test]
-async fn with_tags_the_idempotent_producers_of_a_plain_api_keep_their_ids() {
+async fn the_idempotent_producers_of_a_plain_api_keep_their_ids() {
     let mut broker = cluster("first").await;
     let edge = start(api(&[&broker]), None);
-    deploy_with_tags(&edge, api(&[&broker]), false);
     let mut connection = Connection::open(&edge, &mut broker).await;
     let ask = |body: &mut Struct| body.set("TransactionalId", Value::Null);
     let (_, body) = connection.exchange(INIT, ask, |_| {}).await;
@@ -526,7 +477,7 @@ async fn removing_a_server_of_the_same_cluster_neither_pauses_nor_fences() {
     let both = with_servers(&format!("{},{}", kept.address, removed.address));
     let edge = start(both, Some(&history));
     until_saved(&history, "first").await;
-    deploy_with_tags(&edge, api(&[&kept]), true);
+    deploy_with_announced_switch(&edge, api(&[&kept]));
     let mut connection = Connection::open(&edge, &mut kept).await;
     // Both return only if the broker gets the request.
     let fetch =

@@ -371,7 +371,7 @@ async fn only_producers_that_can_switch_get_ids_of_the_edge() {
         let (_, body) = connection
             .exchange((ApiKey::INIT_PRODUCER_ID, 4), ask, respond)
             .await;
-        assert_eq!(body.int("ProducerId") > Some(3), is_replaced);
+        assert_eq!(body.int("ProducerId") >= Some(1 << 62), is_replaced);
     }
 }
 

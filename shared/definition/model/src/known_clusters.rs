@@ -82,12 +82,6 @@ impl KnownClusters {
                 || !nearby().any(|report| report.changed_ms.is_some_and(is_recent))
         });
     }
-
-    pub(crate) fn admit_untagged(&mut self) {
-        for known in &mut self.0 {
-            known.fences_untagged = false;
-        }
-    }
 }
 
 #[cfg(test)]

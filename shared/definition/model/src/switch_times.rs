@@ -1,7 +1,7 @@
 //! When the tenants of a Kafka API last got another cluster, for the edges that were not running then.
 //!
 //! This is an object of its own in a view, because a dictionary, a wave and an aborted rollout all switch clusters without
-//! a new object of the API. Older edges ignore its kind.
+//! a new object of the API.
 
 use std::collections::BTreeMap;
 
@@ -16,23 +16,21 @@ pub struct SwitchTimes {
     /// The empty name stands for the edges without a tenant.
     tenants: BTreeMap<String, Option<u64>>,
     others: Option<u64>,
-    /// It applies to all tenants.
+    /// It applies to all tenants. It is always written, because edges of 0.4.0 issue no tags without it.
     pub producer_tags: ProducerTags,
     /// They also show the switches by a secret, a fetched value or DNS.
     pub clusters: KnownClusters,
 }
 
-/// Whether the IDs of transactional producers record their cluster. The control plane decides that, because a producer
-/// uses several edges, and those of 0.2.0 do not remove tags.
+/// When an edge fences the transactional producers whose IDs do not record their cluster.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProducerTags {
-    /// An older edge may serve the API. Producers get their cluster's own IDs, until an edge sees another cluster ID.
+    /// Once it sees another cluster ID. Stored records and the caches of edges can have `off` for this value.
     #[default]
-    Off,
-    /// Producers get tags. An edge fences those without one once it sees another cluster ID.
+    #[serde(alias = "off")]
     Issued,
-    /// As `Issued`, after a switch that kept no server. An edge that knows no former cluster ID fences them too.
+    /// Also if it knows no former cluster ID, because a switch has kept no server.
     Required,
 }
 
@@ -44,14 +42,6 @@ impl SwitchTimes {
     #[must_use]
     pub fn of(&self, tenant: &str) -> Option<u64> {
         self.tenants.get(tenant).copied().unwrap_or(self.others)
-    }
-
-    /// Changes the tags. If they turn off, an older edge has joined, whose producers have none in any cluster.
-    pub fn set_producer_tags(&mut self, tags: ProducerTags) {
-        if tags == ProducerTags::Off && self.producer_tags != tags {
-            self.clusters.admit_untagged();
-        }
-        self.producer_tags = tags;
     }
 
     /// Whether any tenant has ever switched.
@@ -81,6 +71,32 @@ impl SwitchTimes {
             others,
             producer_tags: self.producer_tags,
             clusters: self.clusters.clone(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn every_stored_form_keeps_its_times_and_is_written_with_tags() {
+        for (stored, written) in [
+            (None, "issued"),
+            (Some("off"), "issued"),
+            (Some("issued"), "issued"),
+            (Some("required"), "required"),
+        ] {
+            let cluster = json!({"tenant": "", "region": "", "id": "a", "changed_ms": 3, "fences_untagged": true});
+            let mut record = json!({"tenants": {"eu": 5}, "others": 7, "clusters": [cluster]});
+            if let Some(tags) = stored {
+                record["producer_tags"] = json!(tags);
+            }
+            let times: SwitchTimes = serde_json::from_str(&record.to_string()).unwrap();
+            record["producer_tags"] = json!(written);
+            assert_eq!(json!(times), record);
         }
     }
 }

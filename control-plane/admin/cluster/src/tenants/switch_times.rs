@@ -32,11 +32,11 @@ impl RecordRule for PublishSwitchTimes {
         });
         let mut records = PreparedWrite::default();
         for versions in apis {
-            if let Some(times) = new_times(state, ops, &versions, write.txn.time_ms)? {
+            if let Some(object) = new_times(state, ops, &versions, write.txn.time_ms)? {
                 records.ops.push(Op::from(PutSwitchTimes {
                     environment: versions.environment,
                     api_id: versions.api,
-                    object: to_bytes(&json!(times))?,
+                    object,
                 }));
             }
         }
@@ -53,13 +53,13 @@ fn rollout_of(op: &Op) -> Option<(&EnvironmentId, &str)> {
     }
 }
 
-/// Returns `None` if nothing changes.
+/// Returns the object to publish; `None` if it is published already.
 fn new_times(
     state: &dyn StateReader,
     ops: &[Op],
     versions: &ClusterVersions,
     now_ms: u64,
-) -> Result<Option<SwitchTimes>, AdminError> {
+) -> Result<Option<Bytes>, AdminError> {
     let (environment, api) = (&versions.environment, versions.api.as_str());
     let read = |kind: &str| -> Result<Bytes, AdminError> {
         let Some(live) = query::live(state, environment, kind, api)? else {
@@ -88,19 +88,16 @@ fn new_times(
         |tenant: Option<&str>| change(tenant).is_some_and(|(old, new)| new.leaves(old, tenant));
     let moves =
         |tenant: Option<&str>| change(tenant).is_some_and(|(old, new)| new.moves_from(old, tenant));
-    let old: SwitchTimes = serde_json::from_slice(&read(SwitchTimes::KIND)?).unwrap_or_default();
+    let published = read(SwitchTimes::KIND)?;
+    let old: SwitchTimes = serde_json::from_slice(&published).unwrap_or_default();
     let all = versions.before.iter().chain(&versions.after).flatten();
     let named: Vec<_> = all.flat_map(|version| version.tenants()).collect();
     let mut new = old.after(named.iter().copied(), moves, now_ms);
-    let is_certain = named.iter().copied().map(Some).chain([None]).any(leaves);
-    new.set_producer_tags(
-        if is_certain || old.producer_tags == ProducerTags::Required {
-            ProducerTags::Required
-        } else {
-            ProducerTags::Issued
-        },
-    );
-    Ok((new != old).then_some(new))
+    if named.iter().copied().map(Some).chain([None]).any(leaves) {
+        new.producer_tags = ProducerTags::Required;
+    }
+    let object = to_bytes(&json!(new))?;
+    Ok((object != published).then_some(object))
 }
 
 /// In a switch, only the wave of all edges does not select by tenant.

@@ -90,7 +90,7 @@ impl Pump<'_> {
 
     /// After a switch, a member may have been fenced on another connection.
     fn tags_all_epochs(&self) -> bool {
-        self.epoch_tags.have_begun() || (self.advertised.follows_switch() && self.are_tags_on())
+        self.epoch_tags.have_begun() || self.advertised.follows_switch()
     }
 
     /// Returns the tag of the group that a request reaches on this connection; `None` if it may not use the group.

@@ -20,12 +20,9 @@ pub(super) struct Producers {
 pub(super) struct Transactions {
     /// That of its own broker's cluster.
     pub(super) tag: ProducerTag,
-    /// Whether that broker rejects a batch whose tag an older edge has left in place. Any other would acknowledge it, and
-    /// never commit it.
-    pub(super) is_verified_by_broker: bool,
     /// Whether a producer has been initialised on it, so that its transactions begin in this cluster.
     pub(super) is_initialised: bool,
-    /// Whether a producer without a tag has used it while tags were on.
+    /// Whether a producer without a tag has used it.
     has_checked_origin: bool,
 }
 
@@ -34,10 +31,9 @@ impl Producers {
         self.transactions.get()
     }
 
-    pub(super) fn begin_transactions(&self, tag: ProducerTag, is_verified_by_broker: bool) {
+    pub(super) fn begin_transactions(&self, tag: ProducerTag) {
         self.transactions.set(Some(Transactions {
             tag,
-            is_verified_by_broker,
             is_initialised: false,
             has_checked_origin: false,
         }));

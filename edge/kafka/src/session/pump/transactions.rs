@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use bytes::Bytes;
 use tidegate_edge_kafka_client::login::RoundTrip;
 use tidegate_kafka_codec::{
-    ApiKey, RequestHead, Struct, Value, error_response, request, response, typed::ResponseError,
+    RequestHead, Struct, Value, error_response, request, response, typed::ResponseError,
 };
 use tidegate_kafka_rewrite::RequestAction;
 
@@ -14,11 +14,6 @@ use crate::{
     close_reason::CloseReason,
     switch::{Issuer, ProducerTag, is_transactional},
 };
-
-/// The version of `AddPartitionsToTxn` with which a broker verifies that a batch belongs to a transaction (KIP-890).
-const VERIFICATION_VERSION: i16 = 4;
-const NO_PROTECTION: &str = "after a switch of clusters, brokers before Kafka 3.6 need producer tags: upgrade or stop \
-                             the edges before 0.3.0, and run `tidegate cluster raise-level`";
 
 impl Pump<'_> {
     /// Whether this is the connection's first transactional request, which needs [`Self::identify_cluster`].
@@ -31,28 +26,14 @@ impl Pump<'_> {
         &self,
         mut connection: impl RoundTrip,
     ) -> Result<(), CloseReason> {
-        let api = &self.advertised.api;
-        let versions = api.cluster.api_versions(self.node).await;
-        let versions = versions.ok_or(CloseReason::ClusterUnreachable)?;
         let id = self.own_cluster_id(&mut connection).await?;
-        let range = versions.versions(ApiKey::ADD_PARTITIONS_TO_TXN);
-        let is_verified = range.is_some_and(|(_, last)| last >= VERIFICATION_VERSION);
-        let tag = ProducerTag::of(id);
-        self.producers.begin_transactions(tag, is_verified);
+        self.producers.begin_transactions(ProducerTag::of(id));
         Ok(())
     }
 
-    /// Reads the newest configuration, so that no client has to reconnect when tags turn on or off.
-    pub(super) fn are_tags_on(&self) -> bool {
-        let (own, routes) = (&self.advertised.api, self.server.live.load());
-        routes.api(own.id.as_str()).unwrap_or(own).tags_producers()
-    }
-
-    /// Returns the tag for a new producer. After a switch it gets one even beside older edges, because nothing else tells
-    /// its batches from those of its predecessor.
+    /// Returns the tag for a new producer.
     pub(super) fn issued_tag(&self) -> Option<ProducerTag> {
-        let own = self.current_transactions()?;
-        (self.are_tags_on() || self.requires_tags(own)).then_some(own.tag)
+        Some(self.current_transactions()?.tag)
     }
 
     /// Rewrites a transactional request without its tag, or fences its producer. Returns `None` if neither applies.
@@ -64,9 +45,8 @@ impl Pump<'_> {
         let own = self.current_transactions()?;
         let (issuer, body) = Issuer::take(head, frame)?;
         let reason = match issuer {
-            Issuer::Untagged if self.lacks_protection(own) => NO_PROTECTION,
-            Issuer::Untagged if self.requires_tags(own) || self.is_suspect_commit(own, &body) => {
-                "it began before a switch of clusters, or on an edge that issues no tags"
+            Issuer::Untagged if self.requires_tags() || self.is_suspect_commit(own, &body) => {
+                "it has no tag, so it may have begun before a switch of clusters"
             }
             Issuer::Untagged => {
                 self.warn_of_unknown_origin();
@@ -75,9 +55,6 @@ impl Pump<'_> {
             // The broker has either issued this ID as it is, or rejects the transaction.
             Issuer::Tagged(tag) if tag != own.tag && !self.is_of_other_cluster(tag) => return None,
             Issuer::Tagged(tag) if tag != own.tag => "it began in another cluster",
-            Issuer::Tagged(_) if !self.are_tags_safe(own) => {
-                "an edge before 0.3.0 may have forwarded its records with their tag"
-            }
             Issuer::Tagged(_) => {
                 let frame = request(head, &body).content();
                 let head = RequestHead::read(&frame).ok()?;
@@ -97,12 +74,9 @@ impl Pump<'_> {
         Some(RequestAction::Respond(frame))
     }
 
-    /// Warns once if a producer from before tags may be of another region's cluster. Fencing it would stop every such
-    /// producer in an upgrade.
+    /// Warns once if a producer without a tag may be of another region's cluster. Fencing it would stop every
+    /// producer that has begun without an edge.
     fn warn_of_unknown_origin(&self) {
-        if !self.are_tags_on() {
-            return;
-        }
         let Some(own) = self.producers.record_untagged() else {
             return;
         };
@@ -137,26 +111,10 @@ impl Pump<'_> {
             || known.any(|cluster| ProducerTag::of(Some(cluster.id.as_str())) == tag)
     }
 
-    /// Whether nothing can tell the batches of a former cluster's producer from those of its successor. The broker would
-    /// take the latter for retries, and drop them.
-    fn lacks_protection(&self, own: Transactions) -> bool {
+    fn requires_tags(&self) -> bool {
         let api = &self.advertised.api;
-        if api.switched_ms.is_none() || self.are_tags_safe(own) {
-            return false;
-        }
-        let last = self.server.live.check_cluster(api.id.as_str());
-        last.fences_untagged || last.may_have_split_transactions()
-    }
-
-    fn are_tags_safe(&self, own: Transactions) -> bool {
-        own.is_verified_by_broker || self.are_tags_on()
-    }
-
-    fn requires_tags(&self, own: Transactions) -> bool {
-        let (api, live) = (&self.advertised.api, &self.server.live);
-        api.switched_ms.is_some()
-            && self.are_tags_safe(own)
-            && live.check_cluster(api.id.as_str()).fences_untagged
+        let live = &self.server.live;
+        api.switched_ms.is_some() && live.check_cluster(api.id.as_str()).fences_untagged
     }
 
     /// Where producers of this cluster can lack tags too, only the connection tells them apart: a producer sends

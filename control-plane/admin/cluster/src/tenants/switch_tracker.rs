@@ -1,7 +1,8 @@
-//! Turns on the [`ProducerTags`] of Kafka APIs that lack them, and remembers the clusters that edges report.
+//! Remembers the Kafka clusters that edges report.
 
 use std::{sync::Arc, time::Duration};
 
+use bytes::Bytes;
 use serde_json::json;
 use tidegate_control_admin_core::{
     AdminError, Call, LeaderTask, PreparedWrite, Store, WriteCall, document_text::to_bytes,
@@ -9,7 +10,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_admin_kafka::KafkaApis;
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{ObjectKind, ProducerTags, SwitchTimes};
+use tidegate_model::{ObjectKind, SwitchTimes};
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{
     ApiId, EnvironmentId, Op, Precondition, ResourceKind, StateReader, derived::DerivedIndex as _,
@@ -31,7 +32,8 @@ struct Deployed {
     environment: EnvironmentId,
     id: ApiId,
     entitlement: Entitlement,
-    times: SwitchTimes,
+    /// Its published [`SwitchTimes`]; empty if it has none.
+    times: Bytes,
     /// That of `times`; 0 if they have never been published.
     revision: u64,
 }
@@ -51,7 +53,7 @@ impl SwitchTracker {
 
 impl LeaderTask for SwitchTracker {
     const FAILURE: &'static str =
-        "cannot update the producer tags and clusters of Kafka APIs; trying again";
+        "cannot update the clusters of Kafka APIs; trying again";
 
     async fn wait(&mut self) {
         sleep(INTERVAL).await;
@@ -78,19 +80,19 @@ impl LeaderTask for SwitchTracker {
     }
 }
 
-/// Prepares the next write that turns tags on, and stores what is new in `reports`. It is empty if nothing changes.
+/// Prepares the next write that stores what is new in `reports`. It is empty if nothing changes.
+///
+/// It compares bytes, so it also publishes a record that is missing or is stored in another form.
 pub fn update_switch_times(
     state: &dyn StateReader,
     reports: &ClusterReports,
 ) -> Result<PreparedWrite, AdminError> {
     let mut write = PreparedWrite::default();
-    for mut api in deployed_apis(state)? {
-        let before = api.times.clone();
-        reports.update(&api.environment, &api.id, &mut api.times.clusters);
-        if api.times.producer_tags == ProducerTags::Off {
-            api.times.set_producer_tags(ProducerTags::Issued);
-        }
-        if api.times == before {
+    for api in deployed_apis(state)? {
+        let mut times: SwitchTimes = serde_json::from_slice(&api.times).unwrap_or_default();
+        reports.update(&api.environment, &api.id, &mut times.clusters);
+        let object = to_bytes(&json!(times))?;
+        if object == api.times {
             continue;
         }
         // A deployment may announce a switch in the meantime.
@@ -101,7 +103,7 @@ pub fn update_switch_times(
             revision: api.revision,
         });
         write.ops.push(Op::from(PutSwitchTimes {
-            object: to_bytes(&json!(api.times))?,
+            object,
             environment: api.environment,
             api_id: api.id,
         }));
@@ -132,7 +134,7 @@ fn deployed_apis(state: &dyn StateReader) -> Result<Vec<Deployed>, AdminError> {
                 environment: EnvironmentId::clone(environment),
                 id: id.clone(),
                 entitlement: Entitlement::new(environment, api.value),
-                times: serde_json::from_slice(&object.unwrap_or_default()).unwrap_or_default(),
+                times: object.unwrap_or_default(),
                 revision: published.map_or(0, |live| live.revision),
             });
         }
