@@ -97,7 +97,7 @@ pub(crate) enum ClusterCommand {
     },
     /// Complete an interrupted membership change
     Repair,
-    /// Raise the feature level to the highest that all nodes support; prevents downgrades
+    /// Raise the feature level to the highest that all nodes support, once the edges are upgraded too; prevents downgrades
     RaiseLevel,
     /// Diagnose problems and suggest commands to fix them
     Doctor,

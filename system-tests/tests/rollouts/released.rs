@@ -37,11 +37,6 @@ fn a_released_edge_runs_the_settings_of_its_release_and_follows_rollouts() -> an
     assert_eq!(fleet.add("released", edge)?, "old");
     let failed = http::get_with(address, "/shop", &[("X-Fail", "yes")])?;
     assert_eq!(failed.status, 500);
-    let warning = fleet.system.run(&["cluster", "raise-level"])?.stderr;
-    assert!(
-        warning.contains("edges of an older release: 1"),
-        "{warning}"
-    );
 
     let options = "--waves region=eu --soak 1s --approval";
     fleet.deploy(&shop(STEP, 200, "new"), options)?;

@@ -45,6 +45,12 @@ fn run(world: &mut World) -> anyhow::Result<()> {
         // Includes edges that are older than the node they follow.
         world.workload.await_deployment()?;
     }
+    let early = world.cluster.run(&["cluster", "raise-level"])?;
+    ensure!(
+        early.code != 0 && early.stderr.contains("upgrade or stop these first"),
+        "older edges do not hold up the feature level: {}",
+        early.stderr
+    );
     for edge in 1..world.cluster.edges.len() {
         world.cluster.upgrade_edge(edge)?;
         world.workload.await_deployment()?;

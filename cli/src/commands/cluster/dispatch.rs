@@ -9,11 +9,7 @@ use tidegate_proto::admin::v1::{
     cluster_service_client::ClusterServiceClient, finding::Severity,
 };
 
-use super::{
-    Client, backup, formatting,
-    outdated::{older_edges, older_nodes},
-    rotate, secrets,
-};
+use super::{Client, backup, formatting, outdated::older_nodes, rotate, secrets};
 use crate::{
     args::{BackupCommand, ClusterCommand, Format, Global, RotateCommand},
     commands::{apis, files::programs, tokens::setup_job},
@@ -170,10 +166,7 @@ async fn raise_level(global: &Global, cluster: &mut Client) -> Result<(), Failur
             raised.before
         )
     };
-    let edges = older_edges(global).await.unwrap_or_else(|failure| {
-        Some(format!("cannot check the releases of the edges: {failure}"))
-    });
-    for older in older_nodes(global).await.into_iter().chain(edges) {
+    if let Some(older) = older_nodes(global).await {
         output::note(&format!("warning: {older}"));
     }
     let value = json!({ "before": raised.before, "after": raised.after });

@@ -14,9 +14,7 @@ use tidegate_control_admin_apis::{
 use tidegate_control_admin_certificates::{
     CertificateChecks, HostClaims, PublishCertificates, TagCoverage,
 };
-use tidegate_control_admin_cluster::tenants::{
-    EndpointTenants, PublishSwitchTimes, SwitchOnOlderEdges,
-};
+use tidegate_control_admin_cluster::tenants::{EndpointTenants, PublishSwitchTimes};
 use tidegate_control_admin_core::{
     audit_settings::AuditSettings,
     write_rules::{Authorization, WriteRules},
@@ -79,7 +77,6 @@ pub(super) fn write_rules(
             Box::new(RoutingImpact),
             Box::new(ChangeImpact(edges.cloned())),
             Box::new(KafkaSwitches::new(edges.cloned())),
-            Box::new(SwitchOnOlderEdges(edges.cloned())),
             Box::new(RoutingNames),
         ],
         record: vec![
