@@ -1,7 +1,6 @@
 //! Derives the session key of an environment.
 //!
-//! It comes from the property key, which no backup or log holds, and which an edge's cache holds encrypted. Edges of 0.2.0
-//! derive theirs from the pepper of API keys, which backups do hold. The signed view says when all edges stop using that one.
+//! It comes from the property key, which no backup or log holds, and which an edge's cache holds encrypted.
 
 use tidegate_model::ConfigSnapshot;
 use tidegate_policy::SessionKey;
@@ -14,19 +13,10 @@ pub(super) fn session_key(snapshot: &ConfigSnapshot) -> Option<SessionKey> {
         let key = first
             .chain(rotated.property_keys.expose())
             .nth(generation.try_into().ok()?)?;
-        derive("tidegate 2026 key of sessions", key)
+        (!key.is_empty()).then(|| blake3::derive_key("tidegate 2026 key of sessions", key))
     };
-    let own = of(rotated.active);
-    if snapshot.shared.session_key_version > 0 {
-        return Some(SessionKey::rotating(own?, rotated.accepted.and_then(of)));
-    }
-    let legacy = derive(
-        "tidegate 2026 cookies of sessions",
-        snapshot.api_key_pepper.expose(),
-    )?;
-    Some(SessionKey::legacy(legacy, own))
-}
-
-fn derive(context: &str, secret: &[u8]) -> Option<[u8; 32]> {
-    (!secret.is_empty()).then(|| blake3::derive_key(context, secret))
+    Some(SessionKey::rotating(
+        of(rotated.active)?,
+        rotated.accepted.and_then(of),
+    ))
 }

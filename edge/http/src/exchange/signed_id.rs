@@ -62,8 +62,7 @@ impl IdSigner {
     /// Returns `None` if the edge has no session key.
     pub(super) fn new(purpose: &'static str, route: &Route<'_>, caller: &str) -> Option<Self> {
         Some(Self {
-            // Edges of 0.2.0 read no signed IDs, and the newest key stays valid when the feature level is raised.
-            key: route.info.session_key?.without_legacy(),
+            key: route.info.session_key?,
             purpose,
             api: route.info.id.as_str().to_owned(),
             caller: caller.to_owned(),

@@ -36,8 +36,7 @@ pub struct Manifest {
     pub prev_root: Hash,
     /// Feature level an edge needs to decode the objects.
     pub min_edge_level: u32,
-    /// The session key that edges use: 0 for that of 0.2.0, and 1 for the one that no backup reveals. A higher
-    /// number is the version of the rotated keys, which an edge gets from a node.
+    /// The version of the rotated keys, which an edge gets from a node. Up to 1, it names the keys before the first rotation.
     pub session_key_version: u32,
     /// When it was signed, milliseconds since the Unix epoch.
     pub issued_ms: u64,

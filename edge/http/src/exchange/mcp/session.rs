@@ -1,11 +1,7 @@
 //! Keeps a session of revision 2025-11-25 with its endpoint and its caller. The server cannot check the caller, because
 //! it never sees their credential. The client's session ID is `ENDPOINT.MAC.ID`, so edges store nothing.
 
-use aws_lc_rs::{
-    constant_time::verify_slices_are_equal,
-    digest::{SHA256, digest},
-    hmac,
-};
+use aws_lc_rs::{constant_time::verify_slices_are_equal, hmac};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::{HeaderName, HeaderValue, StatusCode};
 use tidegate_edge_core::{
@@ -108,22 +104,10 @@ impl<'s> Mcp<'s> {
             "MCP session{form}\n{}\n{endpoint}\n{id}\n{}",
             route.info.id, self.caller
         );
-        let mac: [u8; 32] = if route.info.session_key?.is_legacy(key) {
-            // The hasher takes only short inputs.
-            route
-                .snapshot
-                .hasher()
-                .hash(digest(&SHA256, signed.as_bytes()).as_ref())?
-        } else {
-            let key = hmac::Key::new(hmac::HMAC_SHA256, key);
-            hmac::sign(&key, signed.as_bytes())
-                .as_ref()
-                .try_into()
-                .ok()?
-        };
+        let mac = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), signed.as_bytes());
         format!(
             "{endpoint:x}.{}.{id}",
-            URL_SAFE_NO_PAD.encode(&mac[..MAC_BYTES])
+            URL_SAFE_NO_PAD.encode(&mac.as_ref()[..MAC_BYTES])
         )
         .try_into()
         .ok()

@@ -66,9 +66,7 @@ pub(super) fn api(signs_ids: bool, targets: &[&str]) -> Value {
 
 pub(super) fn view(definition: &Value) -> ConfigSnapshot {
     let clients = vec![client("s1", "gold", "app"), client("s2", "gold", "other")];
-    let mut view = snapshot(1, vec![object(definition.clone())], clients);
-    view.shared.property_key = Secret::new(vec![1; 32]);
-    view
+    snapshot(1, vec![object(definition.clone())], clients)
 }
 
 fn call(edge: &Edge, caller: Caller, method: &str, path: &str, body: &str) -> TestResponse {
@@ -117,13 +115,10 @@ fn ids_of_events(response: &TestResponse) -> Vec<String> {
 }
 
 #[test]
-fn a_conversation_stays_with_its_account_on_every_edge_and_feature_level() {
+fn a_conversation_stays_with_its_account_on_every_edge() {
     let (first, second) = (account("a"), account("b"));
-    let mut both = view(&api(true, &[&first.url(), &second.url()]));
-    let edges = [0, 1].map(|version| {
-        both.shared.session_key_version = version;
-        Edge::start(&both)
-    });
+    let both = view(&api(true, &[&first.url(), &second.url()]));
+    let edges = [Edge::start(&both), Edge::start(&both)];
     let mut id = id_of(&create(&edges[0], OWNER, &json!({})));
     for edge in edges.iter().cycle().take(4) {
         let next = resume(edge, OWNER, &id);
@@ -344,7 +339,7 @@ fn a_shared_cache_gives_no_caller_the_id_of_another() {
 fn an_edge_that_cannot_sign_calls_no_model() {
     let provider = account("a");
     let mut view = view(&api(true, &[&provider.url()]));
-    (view.shared.session_key_version, view.shared.property_key) = (1, Secret::new(Vec::new()));
+    view.shared.property_key = Secret::new(Vec::new());
     let status = create(&Edge::start(&view), OWNER, &json!({})).status;
     assert_eq!((status, provider.served()), (500, 0));
 }

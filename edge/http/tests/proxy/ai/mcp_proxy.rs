@@ -131,7 +131,7 @@ fn a_session_stays_on_its_endpoint_and_ends_with_it() {
 }
 
 #[test]
-fn the_pepper_signs_sessions_only_until_the_view_asks_for_the_next_key() {
+fn the_property_key_signs_sessions_whatever_version_a_cached_view_has() {
     let server = Upstream::responding(|_| response(200, "mcp-session-id: s1\r\n", ""));
     let (api, ping) = (
         object(typed_api("mcp-proxy", &[&server.url()])),
@@ -143,7 +143,7 @@ fn the_pepper_signs_sessions_only_until_the_view_asks_for_the_next_key() {
         view.shared.property_key = tidegate_model::Secret::new(vec![property_key; 32]);
         view
     };
-    let ids = [view(0, 2), view(1, 1), view(1, 2)].map(|view| {
+    let ids = [view(0, 1), view(1, 1), view(0, 2)].map(|view| {
         let opened = post(&Edge::start(&view), "/ai", &[], &ping);
         opened.header("mcp-session-id").unwrap().to_owned()
     });
@@ -151,7 +151,7 @@ fn the_pepper_signs_sessions_only_until_the_view_asks_for_the_next_key() {
     let status = |id: &String| post(&edge, "/ai", &[("mcp-session-id", id.as_str())], &ping).status;
     assert_eq!(ids.each_ref().map(status), [200, 200, 404]);
     edge.swap(&view(1, 1));
-    assert_eq!(ids.each_ref().map(status), [404, 200, 404]);
+    assert_eq!(ids.each_ref().map(status), [200, 200, 404]);
 }
 
 #[test]
