@@ -4,7 +4,7 @@ use http::{
     HeaderName, HeaderValue, Method, StatusCode,
     header::{
         ACCEPT_ENCODING, ACCEPT_RANGES, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_LENGTH,
-        CONTENT_TYPE, ETAG, IF_NONE_MATCH, VARY,
+        CONTENT_TYPE, ETAG, VARY,
     },
 };
 use http_body::Body as _;
@@ -36,13 +36,8 @@ pub(crate) fn compress(
         body,
     } = response;
     if *status == StatusCode::NOT_MODIFIED {
-        // It has no media type, but must have the validator and `Vary` of the response that the client holds (§15.4.5).
+        // It has no media type, but must have the `Vary` of the response that the client holds (§15.4.5).
         add_vary(headers);
-        let is_held =
-            |weak: &HeaderValue| members(&request.headers, &IF_NONE_MATCH).any(|tag| tag == *weak);
-        if let Some(weak) = weakened_etag(headers).filter(is_held) {
-            headers.set(ETAG, weak);
-        }
         return true;
     }
     if !is_compressible(settings, *status, headers) {
@@ -117,12 +112,6 @@ fn add_vary(headers: &mut Headers) {
     } else if !members(headers, &VARY).any(covers) {
         headers.append(VARY, value);
     }
-}
-
-/// Returns the weak form of a strong `ETag`, which a client has from an edge of 0.2.0.
-fn weakened_etag(headers: &Headers) -> Option<HeaderValue> {
-    let strong = headers.find(&ETAG).filter(|tag| !tag.starts_with(b"W/"))?;
-    HeaderValue::from_bytes(&[b"W/", strong].concat()).ok()
 }
 
 /// Returns the members of a header that is a list.

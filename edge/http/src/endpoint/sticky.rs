@@ -1,7 +1,7 @@
 //! The cookies of a sticky session.
 //!
 //! Groups with the same `cookieName` each have a cookie of their own, with a suffix. The one without a suffix then keeps a
-//! client in its group of a split. It is also the only one that edges of 0.2.0 know.
+//! client in its group of a split.
 
 use http::{HeaderValue, header::COOKIE};
 use tidegate_edge_core::balance::stable_hash;

@@ -225,7 +225,7 @@ fn not_modified_repeats_the_validator_that_the_client_has() {
         2000,
     );
     let edge = edge(&upstream.url());
-    for tag in ["W/\"1-tidegate\"", "W/\"1\"", "\"1\""] {
+    for tag in ["W/\"1-tidegate\"", "\"1\""] {
         let (head, _) = request(
             &edge,
             "GET",

@@ -31,8 +31,8 @@ const ACK_TIMEOUT: Duration = Duration::from_secs(10);
 /// Bounds of the delay before the next attempt.
 const BACKOFF_MIN: Duration = Duration::from_millis(100);
 const BACKOFF_MAX: Duration = Duration::from_secs(5);
-/// The longest delay while the nodes are of an older release, or store no analytics.
-const UNSUPPORTED_BACKOFF_MAX: Duration = Duration::from_secs(30);
+/// The longest delay while the cluster stores no analytics.
+const DISABLED_BACKOFF_MAX: Duration = Duration::from_secs(30);
 /// How long an outage lasts before it is logged as a warning.
 const WARN_AFTER: Duration = Duration::from_secs(30);
 
@@ -77,16 +77,16 @@ impl Default for Outage {
 impl Outage {
     /// Records a failed attempt, and returns the delay before the next.
     fn failed(&mut self, url: &str, status: &Status) -> Duration {
-        let is_unsupported = status.code() == Code::Unimplemented;
+        let is_disabled = status.code() == Code::Unimplemented;
         let since = self.since.get_or_insert_with(Instant::now);
-        if !is_unsupported && !self.is_logged && since.elapsed() >= WARN_AFTER {
+        if !is_disabled && !self.is_logged && since.elapsed() >= WARN_AFTER {
             self.is_logged = true;
             tracing::warn!(url, %status, "cannot send analytics; buffering them");
         } else {
             tracing::debug!(url, %status, "cannot send analytics");
         }
-        if is_unsupported {
-            self.backoff.next_delay_up_to(UNSUPPORTED_BACKOFF_MAX)
+        if is_disabled {
+            self.backoff.next_delay_up_to(DISABLED_BACKOFF_MAX)
         } else {
             self.backoff.next_delay()
         }
@@ -246,11 +246,12 @@ mod tests {
     }
 
     #[test]
-    fn backoff_grows_further_for_an_older_node_and_ends_with_an_acknowledgement() {
+    fn backoff_grows_further_without_a_store_and_ends_with_an_acknowledgement() {
         let mut outage = Outage::default();
-        let (down, older) = (Status::unavailable(""), Status::unimplemented(""));
+        let down = Status::unavailable("");
+        let disabled = Status::unimplemented("");
         assert!((0..100).all(|_| outage.failed("url", &down) <= BACKOFF_MAX));
-        assert!(outage.failed("url", &older) >= UNSUPPORTED_BACKOFF_MAX / 2);
+        assert!(outage.failed("url", &disabled) >= DISABLED_BACKOFF_MAX / 2);
         outage.end();
         assert!(outage.failed("url", &down) <= BACKOFF_MIN);
     }

@@ -131,7 +131,7 @@ fn check(
 
 /// These exist even if the secret does not, because the first challenge precedes it.
 fn challenge_apis(object: &CertificateObject) -> HostEntries {
-    // An object of an older release lists none.
+    // A stored object can lack its own API in the list.
     let own = object.api.iter().filter(|_| is_secret(object));
     let ids: Vec<_> = own
         .chain(&object.challenge_apis)

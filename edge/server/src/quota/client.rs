@@ -14,7 +14,7 @@ use super::{
     SharedCounters,
     messages::write_report,
     outcomes::Outcome,
-    owner_stream::{OwnerEvent, OwnerStream, REPORTS_MAX},
+    owner_stream::{OwnerStream, REPORTS_MAX},
     owners::{OwnerHealth, Owners, Ownership},
 };
 use crate::{config::is_control_url, membership::Credentials};
@@ -42,7 +42,7 @@ pub(crate) struct QuotaClient {
     /// Discovery stream to any node, used while no owner is known or reachable.
     discovery: Option<mpsc::Sender<Reports>>,
     streams: FuturesUnordered<BoxFuture<'static, ()>>,
-    events: (mpsc::Sender<OwnerEvent>, mpsc::Receiver<OwnerEvent>),
+    announcements: (mpsc::Sender<wire::Owners>, mpsc::Receiver<wire::Owners>),
     /// Count of overflowed requests at the last warning.
     overflowed: u64,
     warn_at: Instant,
@@ -98,7 +98,7 @@ impl QuotaClient {
             owners: BTreeMap::new(),
             discovery: None,
             streams: FuturesUnordered::new(),
-            events: mpsc::channel(QUEUE_CAPACITY),
+            announcements: mpsc::channel(QUEUE_CAPACITY),
             overflowed: 0,
             warn_at: Instant::now(),
         }
@@ -124,7 +124,7 @@ impl QuotaClient {
                 () = counters.report_needed.notified() => {}
                 () = due_earlier => {}
                 () = sleep(Duration::from_millis(pause_ms)) => {}
-                Some(news) = self.events.1.recv() => self.handle_event(news),
+                Some(announced) = self.announcements.1.recv() => self.update_owners(announced),
                 Some(()) = self.streams.next() => {}
                 () = sleep_until(last_checked + REDISCOVER_AFTER), if self.discovery.is_none() => {
                     if !self.is_any_owner_connected() {
@@ -185,23 +185,11 @@ impl QuotaClient {
         }
     }
 
-    fn handle_event(&mut self, event: OwnerEvent) {
-        match event {
-            // A restored cluster starts with a lower epoch; a lagging node is soon corrected by the
-            // others.
-            OwnerEvent::Owners(announced)
-                if announced.epoch >= self.epoch || !self.is_any_owner_connected() =>
-            {
-                self.update_owners(announced);
-            }
-            OwnerEvent::Unsupported if self.owners.is_empty() => {
-                self.counters.owners.store(Arc::new(Ownership::Unowned));
-            }
-            OwnerEvent::Owners(_) | OwnerEvent::Unsupported => {}
-        }
-    }
-
     fn update_owners(&mut self, announced: wire::Owners) {
+        // A restored cluster starts with a lower epoch; a lagging node is soon corrected by the others.
+        if announced.epoch < self.epoch && self.is_any_owner_connected() {
+            return;
+        }
         if self.is_unchanged(&announced) {
             // Every node sends the list, including one that has just reconnected.
             if self.is_any_owner_connected() {
@@ -282,7 +270,7 @@ impl QuotaClient {
             counters: Arc::clone(&self.counters),
             credentials: self.credentials.clone(),
             health: Arc::clone(&health),
-            events: self.events.0.clone(),
+            announcements: self.announcements.0.clone(),
         };
         self.streams.push(Box::pin(stream.run(reports)));
         (sender, health)

@@ -13,7 +13,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Code, Request, Status, Streaming};
+use tonic::{Request, Status, Streaming};
 
 use super::{
     SharedCounters,
@@ -38,14 +38,6 @@ const OUTBOX_MESSAGES: usize = 64;
 /// Maximum number of reports per message.
 pub(super) const REPORTS_MAX: usize = 1000;
 
-/// Messages from a node other than grants.
-#[derive(Debug)]
-pub(super) enum OwnerEvent {
-    Owners(wire::Owners),
-    /// The node runs a release without quotas.
-    Unsupported,
-}
-
 /// A reconnecting stream to one node.
 #[derive(Debug)]
 pub(super) struct OwnerStream {
@@ -55,7 +47,7 @@ pub(super) struct OwnerStream {
     pub(super) counters: Arc<SharedCounters>,
     pub(super) credentials: watch::Receiver<Option<Arc<Credentials>>>,
     pub(super) health: Arc<OwnerHealth>,
-    pub(super) events: mpsc::Sender<OwnerEvent>,
+    pub(super) announcements: mpsc::Sender<wire::Owners>,
 }
 
 impl OwnerStream {
@@ -87,10 +79,6 @@ impl OwnerStream {
                     tracing::debug!(url, %status, "cannot connect to a counter owner");
                     self.health.disconnected();
                     self.counters.wake_all();
-                    if status.code() == Code::Unimplemented {
-                        // If the queue is full, other events are already pending.
-                        let _ = self.events.try_send(OwnerEvent::Unsupported);
-                    }
                 }
             }
             if reports.is_closed() {
@@ -190,7 +178,7 @@ impl OwnerStream {
             }
             Some(node_message::Kind::Owners(owners)) => {
                 // If the queue is full, newer lists are arriving from other nodes too.
-                let _ = self.events.try_send(OwnerEvent::Owners(owners));
+                let _ = self.announcements.try_send(owners);
             }
             Some(node_message::Kind::Withdrawals(wire::Withdrawals { last, withdrawals })) => {
                 let withdrawals = withdrawals.iter().map(read_withdrawal);

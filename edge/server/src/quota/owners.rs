@@ -24,7 +24,7 @@ pub(super) enum Ownership {
     /// No node has announced the owners since this edge started.
     #[default]
     Unknown,
-    /// There are no owners: not all nodes support quotas yet.
+    /// The nodes have announced an empty list.
     Unowned,
     /// The counters are sharded across these nodes.
     Shared(Owners),

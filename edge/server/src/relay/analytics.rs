@@ -9,20 +9,15 @@ use std::{
     task::{Context, Poll},
 };
 
-use futures::{
-    FutureExt as _, Stream, StreamExt as _,
-    future::ready,
-    stream::{self, BoxStream},
-};
+use futures::{Stream, StreamExt as _, future::ready, stream::BoxStream};
 use tidegate_proto::analytics::v1::{
     Batch, IngestResponse,
-    ingest_response::Kind,
     ingest_service_client::IngestServiceClient,
     ingest_service_server::{IngestService, IngestServiceServer},
 };
 use tidegate_wire::analytics::{BATCH_BYTES_MAX, RELAYED_HEADER};
 use tokio::{
-    sync::{Semaphore, oneshot, watch},
+    sync::{Semaphore, watch},
     time::timeout,
 };
 use tonic::{Code, Request, Response, Status, Streaming, metadata::MetadataValue};
@@ -77,7 +72,7 @@ impl IngestService for Forwarder {
         let counter = Arc::clone(&self.failures);
         let fail = move || _ = counter.fetch_max(failures + 1, Ordering::Relaxed);
         let responses = opened.inspect_err(|_| fail())?;
-        // A node whose store is full fails only after its welcome.
+        // A node whose store is full fails only within its stream.
         let responses = responses.inspect(move |response| {
             let _held = &permit;
             if response
@@ -119,22 +114,11 @@ impl Forwarder {
             channel.map_err(|error| Status::unavailable(error.to_string()))?,
         );
 
-        // No batch passes until the node has shown that it knows whose they are.
-        let (release, released) = oneshot::channel();
-        let mut upstream = Request::new(Batches::after(released));
+        let mut upstream = Request::new(Batches::of(request.into_inner()));
         upstream
             .metadata_mut()
             .insert_bin(RELAYED_HEADER, certificate);
-        let mut responses = client.ingest(upstream).await?.into_inner();
-        let welcome = responses.message().await?.unwrap_or_default();
-        if !matches!(welcome.kind, Some(Kind::Welcome(welcome)) if welcome.is_relayed) {
-            return Err(Status::unavailable(
-                "the relay's node is too old for relayed analytics",
-            ));
-        }
-        // If the node has closed the stream already, its response says why.
-        let _ = release.send(request.into_inner());
-        Ok(stream::once(ready(Ok(welcome))).chain(responses).boxed())
+        Ok(client.ingest(upstream).await?.into_inner().boxed())
     }
 }
 
@@ -143,14 +127,8 @@ impl Forwarder {
 struct Batches(BoxStream<'static, Batch>);
 
 impl Batches {
-    fn after(released: oneshot::Receiver<Streaming<Batch>>) -> Self {
-        let batches = released.map(|batches| stream::iter(batches.ok()).flatten());
-        Self(
-            batches
-                .flatten_stream()
-                .scan((), |(), batch| ready(batch.ok()))
-                .boxed(),
-        )
+    fn of(batches: Streaming<Batch>) -> Self {
+        Self(batches.scan((), |(), batch| ready(batch.ok())).boxed())
     }
 }
 

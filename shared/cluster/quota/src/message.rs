@@ -108,7 +108,7 @@ pub struct Grant {
 
 impl Grant {
     /// Returns the grant that notifies any edge that an operator has reset a counter. No account
-    /// has the number 0, so older edges ignore it.
+    /// has the number 0.
     #[must_use]
     pub fn reset(counter: CounterId) -> Self {
         Self {

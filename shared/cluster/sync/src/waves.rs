@@ -2,8 +2,7 @@
 //!
 //! A view holds both versions and the waves that have started, so one signed view serves all its
 //! edges, also through a relay or from a cache. Each edge finds out whether it is in a wave, and the
-//! leader comes to the same result. An edge of an older release ignores both kinds of object, and
-//! runs the old version until the rollout completes.
+//! leader comes to the same result.
 
 use std::collections::BTreeSet;
 

@@ -12,7 +12,7 @@ use super::{
     doctor::{CheckContext, CheckResult, HOUR_MS, finding, warning},
 };
 
-/// The most rotations that a member of any release can follow at once.
+/// The most rotations that a member can follow at once.
 const ROTATIONS_MAX: usize = 6;
 /// Warning threshold for join token expiry, which gives operators time to replace the token.
 pub(super) const JOIN_TOKEN_WARNING_MS: u64 = 14 * 24 * HOUR_MS;

@@ -187,7 +187,7 @@ fn unowned_assets(
     state: &dyn StateReader,
     environment: &EnvironmentId,
 ) -> Result<Vec<Finding>, AdminError> {
-    let (mut older, mut findings) = (Vec::new(), Vec::new());
+    let (mut unspecified, mut findings) = (Vec::new(), Vec::new());
     if USERS
         .names(state, EnvironmentId::NONE, None, 1)?
         .items
@@ -199,13 +199,14 @@ fn unowned_assets(
         paging::for_each(
             |after| kind.list(state, environment, after, PAGE),
             |found| {
-                let is_older = found.value.sharing() == AssetSharing::Unspecified;
-                older
-                    .extend(Target::asset(kind, environment, &found.value.id).filter(|_| is_older));
+                let is_unspecified = found.value.sharing() == AssetSharing::Unspecified;
+                unspecified.extend(
+                    Target::asset(kind, environment, &found.value.id).filter(|_| is_unspecified),
+                );
             },
         )?;
     }
-    for target in older {
+    for target in unspecified {
         if Membership::primary_owner(state, &target)?.is_none() {
             let message = format!(
                 "in {environment}, {target} has no owner: the roles of the environment decide who changes it"

@@ -9,7 +9,6 @@ use super::doctor::{CheckContext, CheckResult, finding, ids, listing};
 
 pub(super) fn nodes(context: &CheckContext<'_>, found: &mut Vec<Finding>) -> CheckResult {
     let status = context.status;
-    // The first two releases have the same version.
     let mut releases = BTreeMap::<_, Vec<&Member>>::new();
     for member in status.members.iter().filter(|member| member.reachable) {
         releases

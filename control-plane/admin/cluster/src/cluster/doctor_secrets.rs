@@ -49,7 +49,7 @@ pub(super) async fn query(
     let mut responses = pin!(responses.take_until(sleep_until(end)));
     while let Some((id, response)) = responses.next().await {
         match response {
-            Ok(report) => reports.add(id, report.unwrap_or_default()),
+            Ok(report) => reports.add(id, report),
             Err(QueryError::NotConnected) => reports.add(id, SecretReport::default()),
             Err(_no_response) => {}
         }

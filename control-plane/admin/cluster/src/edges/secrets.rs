@@ -7,18 +7,16 @@ use tidegate_proto::{
 };
 use tokio::time::Instant;
 
-/// Returns `None` for an edge of a release without secrets.
 pub(crate) async fn secret_report(
     directory: &EdgeDirectory,
     node: u64,
     edge_id: &str,
     deadline: Instant,
-) -> Result<Option<SecretReport>, QueryError> {
+) -> Result<SecretReport, QueryError> {
     let query = ask::Kind::Secrets(SecretsAsk {});
-    match directory.query(node, edge_id, query, deadline).await {
-        Ok(answer::Kind::Secrets(report)) => Ok(Some(report)),
-        Ok(answer::Kind::Busy(_)) => Err(QueryError::Busy),
-        Ok(_) | Err(QueryError::Unsupported) => Ok(None),
-        Err(error) => Err(error),
+    match directory.query(node, edge_id, query, deadline).await? {
+        answer::Kind::Secrets(report) => Ok(report),
+        answer::Kind::Busy(_) => Err(QueryError::Busy),
+        _ => Err(QueryError::Unsupported),
     }
 }

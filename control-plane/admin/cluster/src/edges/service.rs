@@ -202,7 +202,7 @@ impl edge_service_server::EdgeService for EdgeService {
         let work = move |state: &dyn StateReader| render::edge(state, node, edge);
         Ok(Response::new(Edge {
             watched: watched.ok(),
-            secrets: secrets.ok().flatten(),
+            secrets: secrets.ok(),
             unanswered: query_error.unwrap_or_default(),
             ..self.store.read_local(&call, work).await?
         }))

@@ -189,7 +189,7 @@ impl Pool {
         }
     }
 
-    /// Adds what edges of every release say without a query.
+    /// Adds what an edge says without a query.
     fn add_listed_rejections(&mut self, edge: &PeerEdge) {
         for nack in listed_rejections(edge).filter(|nack| nack.kind == ObjectKind::Api.as_str()) {
             let kind = match nack.code.as_str() {

@@ -19,7 +19,7 @@ pub(super) fn served(
     node: &NodeInfo,
 ) -> Result<Arc<ServedApi>, ApiRejection> {
     let (id, shared) = (keyless_api_id(gateway), &snapshot.shared);
-    // An earlier release allowed such IDs.
+    // Stored APIs can have such an ID.
     if let Some(listed) = snapshot.find(id.as_str())
         && existing.is_none_or(|served| !Arc::ptr_eq(&served.api, &listed.api))
     {

@@ -1,5 +1,5 @@
 //! The analytics service of a node, whose streams a test serves itself. Until a test asks for one,
-//! it responds as a release without analytics does.
+//! it rejects the call.
 
 use std::sync::{Arc, Mutex, PoisonError};
 

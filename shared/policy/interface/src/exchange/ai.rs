@@ -86,7 +86,7 @@ impl McpCall {
     pub fn has_any_method(&self, methods: &[String]) -> bool {
         methods.is_empty()
             || methods.iter().any(|method| {
-                // Earlier releases have stored the methods of all selectors in upper case.
+                // Stored deployments can have these methods in upper case.
                 method.eq_ignore_ascii_case(&self.message.method)
                     || (self.is_resumed && method.to_ascii_lowercase().ends_with("/list"))
             })
