@@ -1,7 +1,7 @@
 //! Keeps an API from having the ID of a gateway's keyless API, whose analytics and logs it would get. The IDs that continue
 //! with a slash belong to the shares of the gateway's namespaces.
 
-use tidegate_control_admin_core::{AdminError, PreparedWrite, dry_run};
+use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_model::{
     Violation,
     gateway::{KEYLESS_API_PREFIX, keyless_api_id},
@@ -10,19 +10,19 @@ use tidegate_state::{ApiId, Collection as _, EnvironmentId, Op, StateReader, que
 
 use crate::stored::GATEWAYS;
 
-/// Rejects a write that adds the second of such a pair.
+/// Rejects a new API with such an ID, and a new gateway whose ID a stored API has.
 pub(crate) fn check(state: &dyn StateReader, write: &PreparedWrite) -> Result<(), AdminError> {
-    let mut candidates = Vec::new();
     for op in &write.ops {
         match op {
             Op::PutApi(op) => {
                 let id = op.record.id.as_str();
-                if let Some(rest) = id.strip_prefix(KEYLESS_API_PREFIX)
-                    && let Some(name) = rest.split('/').next()
+                if id.starts_with(KEYLESS_API_PREFIX)
                     && query::api(state, &op.environment, &op.record.id)?.is_none()
                 {
-                    let expected = format!("another ID: the gateway {name:?} uses this one");
-                    candidates.push((&op.environment, name, Violation::new("id", id, expected)));
+                    let expected = format!(
+                        "another ID: those that begin with `{KEYLESS_API_PREFIX}` belong to gateways"
+                    );
+                    return Err(Violation::new("id", id, expected).into());
                 }
             }
             Op::PutDocument(op) if op.kind == GATEWAYS.kind => {
@@ -31,25 +31,10 @@ pub(crate) fn check(state: &dyn StateReader, write: &PreparedWrite) -> Result<()
                     && GATEWAYS.get(state, &op.environment, name)?.is_none()
                 {
                     let expected = format!("another name: an API already has the ID {id}");
-                    candidates.push((
-                        &op.environment,
-                        name,
-                        Violation::new("name", name, expected),
-                    ));
+                    return Err(Violation::new("name", name, expected).into());
                 }
             }
             _ => {}
-        }
-    }
-    if candidates.is_empty() {
-        return Ok(());
-    }
-    let after = dry_run::after(state, write)?;
-    for (environment, name, violation) in candidates {
-        if GATEWAYS.get(&after, environment, name)?.is_some()
-            && taken_id(&after, environment, name)?.is_some()
-        {
-            return Err(violation.into());
         }
     }
     Ok(())

@@ -1,12 +1,12 @@
-//! Warns of addresses and other values that edges reject when they compile an API.
+//! Finds addresses and other values that edges reject when they compile an API.
 //!
-//! Earlier releases deploy such definitions, so these are not violations. No value is shown, because a URL can hold a password.
+//! They block a deployment. No value is shown, because a URL can hold a password.
 
 use std::net::{IpAddr, SocketAddr};
 
 use serde_json::Value;
 use tidegate_model::{
-    Notice, NoticeCode,
+    Violation,
     api::{
         Api, ApiKind, DiscoverySource, Endpoint, EndpointGroup, EndpointHeader, MessageConnector,
         MessageEndpoint, NATIVE_KAFKA, Selector, Service, SslOptions, TCP_PROXY, bootstrap_servers,
@@ -19,13 +19,13 @@ use tidegate_pattern::Pattern;
 use crate::{
     deploy_scope::{Prediction, predict},
     expressions::shared_config_path,
-    lint::Lint,
     patterns::selector_pattern,
+    property_reads::missing_properties,
     stores,
 };
 
-/// Maximum number of notices per definition.
-const NOTICES_MAX: usize = 100;
+/// Maximum number of blockers per definition.
+const BLOCKERS_MAX: usize = 100;
 /// Maximum number of values that are evaluated per definition.
 const VALUES_MAX: usize = 2000;
 
@@ -63,12 +63,11 @@ const HEADER_VALUE: Format = Format("a value without line breaks", |text| {
     !text.contains(['\r', '\n'])
 });
 
-pub(crate) fn check(lint: &mut Lint<'_>) {
-    let (api, notices) = (lint.api, &mut lint.notices);
+pub(crate) fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     let mut checker = Checker {
         api,
         values: 0,
-        notices: Vec::new(),
+        blockers: Vec::new(),
     };
     for (index, group) in api.endpoint_groups.iter().enumerate() {
         let path = format!("endpointGroups[{index}]");
@@ -83,7 +82,18 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
     }
     checker.channels();
     checker.sampling();
-    notices.append(&mut checker.notices);
+    let mut blockers = checker.blockers;
+    if !blockers.is_empty() {
+        for missing in missing_properties(api, document) {
+            if let Some(blocker) = blockers
+                .iter_mut()
+                .find(|blocker| blocker.path == missing.path)
+            {
+                blocker.value = missing.message;
+            }
+        }
+    }
+    blockers
 }
 
 /// Returns whether a URL has a user before its host. An expression may stand there, and may contain a slash.
@@ -109,16 +119,24 @@ pub(crate) fn has_credentials(url: &str) -> bool {
 struct Checker<'a> {
     api: &'a Api,
     values: usize,
-    notices: Vec<Notice>,
+    blockers: Vec<Violation>,
 }
 
 impl Checker<'_> {
     fn report(&mut self, path: &str, expected: &str) {
+        self.block(Violation::new(
+            path,
+            "a value that edges cannot use",
+            expected,
+        ));
+    }
+
+    fn block(&mut self, blocker: Violation) {
         // An inherited setting is checked once for each endpoint.
-        if self.notices.len() < NOTICES_MAX && self.notices.iter().all(|known| known.path != path) {
-            let message = format!("edges cannot use this value; expected {expected}");
-            self.notices
-                .push(Notice::new(NoticeCode::RejectedByEdges, path, message));
+        if self.blockers.len() < BLOCKERS_MAX
+            && self.blockers.iter().all(|known| known.path != blocker.path)
+        {
+            self.blockers.push(blocker);
         }
     }
 
@@ -138,11 +156,13 @@ impl Checker<'_> {
     }
 
     fn credentials(&mut self, url: &str, path: &str) {
-        if has_credentials(url) && self.notices.len() < NOTICES_MAX {
-            let message = "edges do not send the user and the password of a URL";
-            let remedy = "Remove them, and set the header `Authorization` in a `transform-headers` step, with a secret as its value.";
-            let notice = Notice::new(NoticeCode::RejectedByEdges, path, message);
-            self.notices.push(notice.with_remedy(remedy));
+        if has_credentials(url) {
+            let expected = "a URL without them: set the header `Authorization` in a `transform-headers` step, with a secret as its value";
+            self.block(Violation::new(
+                path,
+                "a user or a password, which edges do not send",
+                expected,
+            ));
         }
     }
 

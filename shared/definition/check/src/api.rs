@@ -10,7 +10,7 @@ use tidegate_model::{
 };
 
 use crate::{
-    addresses, ai, expressions, kafka_clusters,
+    ai, expressions, kafka_clusters,
     limits::VIOLATIONS_MAX,
     lint::Lint,
     messages, never_matching, open_access, passwords, patterns, plan_selection, property_reads,
@@ -34,7 +34,6 @@ const CHECKS: &[(When, Check)] = &[
     (When::Always, accept_unresolved),
     (When::Valid, ineffective),
     (When::Valid, unused::check_groups),
-    (When::Valid, addresses::check),
     (When::Valid, never_matching::check),
     (When::Valid, open_access::check),
     (When::Valid, passwords::check),

@@ -374,13 +374,10 @@ fn encryption_that_is_half_configured_gets_a_notice() {
         (json!({"publish": [old], "subscribe": [b]}), 0),
     ] {
         assert_eq!(count("encryption-incomplete", &flow), expected, "{flow}");
-        assert_eq!(count("rejected-by-edges", &flow), 0);
+        assert_eq!(count("never-matches", &flow), 0);
     }
     assert_eq!(
-        count(
-            "rejected-by-edges",
-            &json!({"publish": [encryption("keys/a")]})
-        ),
+        count("never-matches", &json!({"publish": [encryption("keys/a")]})),
         1
     );
 }

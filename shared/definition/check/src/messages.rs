@@ -1,6 +1,6 @@
 //! Checks the entrypoints and endpoints of message APIs.
 //!
-//! Problems block the deployment, but not the saving: earlier releases stored these configurations unchecked.
+//! Problems block the deployment, but not the saving: stored drafts can have them.
 
 use std::collections::HashSet;
 

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Notice, NoticeCode,
+    Api, Notice, NoticeCode,
     lenient::Lenient as _,
     nearest,
     outline::{Outline, Part},
@@ -13,10 +13,15 @@ use tidegate_model::{
 use crate::{dictionary_reads::required_entries, limits::VIOLATIONS_MAX, lint::Lint};
 
 pub(crate) fn check(lint: &mut Lint<'_>) {
-    let (api, document, notices) = (lint.api, lint.document, &mut lint.notices);
+    lint.notices
+        .extend(missing_properties(lint.api, lint.document));
+}
+
+/// Returns a warning for each field that relies on a missing property.
+pub(crate) fn missing_properties(api: &Api, document: &Value) -> Vec<Notice> {
     let dynamic = api.services.dynamic_property.as_ref();
     if dynamic.is_some_and(|service| service.enabled) {
-        return;
+        return Vec::new();
     }
     let plans = Outline::of(document).plans.iter().enumerate();
     let securities = plans
@@ -30,23 +35,15 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
         .chain(others)
         .flat_map(|(path, part)| property_reads(part, &path));
     let missing = reads.filter(|(key, _)| keys().all(|own| own != key.as_str()));
-    for (key, path) in missing.take(VIOLATIONS_MAX) {
+    let notices = missing.take(VIOLATIONS_MAX).map(|(key, path)| {
         let hint = nearest(&key, keys()).map(|near| format!("; did you mean {near:?}?"));
         let message = format!(
             "the API has no property {key:?}{}",
             hint.unwrap_or_default()
         );
-        let is_effect =
-            |one: &&mut Notice| one.code == NoticeCode::RejectedByEdges && one.path == path;
-        if let Some(effect) = notices.iter_mut().find(is_effect) {
-            effect.message = format!("edges cannot use this value, because {message}");
-            NoticeCode::MissingProperty
-                .remedy()
-                .clone_into(&mut effect.remedy);
-        } else {
-            notices.push(Notice::new(NoticeCode::MissingProperty, path, message));
-        }
-    }
+        Notice::new(NoticeCode::MissingProperty, path, message)
+    });
+    notices.collect()
 }
 
 /// Returns the keys that a part of a document relies on, each with the path of a field that does.

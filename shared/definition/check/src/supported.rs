@@ -1,14 +1,19 @@
-//! Finds constructs that can be stored but that edges of this release cannot run.
+//! Finds what a draft may contain, but a deployment may not.
+//!
+//! A new rejection of definitions belongs here, and not among the violations of [`check`](crate::check). Edges do not call
+//! this, so a stored deployment keeps running, and `doctor` reports it. Its draft can still be saved, as closing a plan and a
+//! rollback require. A policy adds its own with `Check::Deployment`.
 
 use serde_json::Value;
 use tidegate_model::{
     Violation,
     api::{Api, ApiKind, HTTP_PROXY, KafkaEndpoint, KafkaSasl, ListenerKind, MCP, TCP_PROXY},
     document::unknown_security_settings,
+    gateway::KEYLESS_API_PREFIX,
     validate::deployable,
 };
 
-use crate::{messages, unresolved::unresolved};
+use crate::{addresses, messages, unresolved::unresolved};
 
 /// Lists the deployment blockers of a definition. `document` is the part sent to edges, `api` its
 /// parsed form.
@@ -36,6 +41,15 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     check_discovery_providers(api, &mut reasons);
     reasons.extend(unresolved(document));
     reasons.extend(crate::dynamic_values::property_violations(api));
+    if api.id.as_str().starts_with(KEYLESS_API_PREFIX) {
+        let expected = format!(
+            "an API with another ID: those that begin with `{KEYLESS_API_PREFIX}` belong to gateways"
+        );
+        reasons.push(Violation::new("id", &api.id, expected));
+    }
+    let mut addresses = addresses::undeployable(document, api);
+    addresses.retain(|address| reasons.iter().all(|reason| reason.path != address.path));
+    reasons.extend(addresses);
     reasons
 }
 

@@ -86,21 +86,6 @@ fn notice(path: &str, setting: &Setting<'_>, object: &Keywords<'_>) -> Option<No
     }
 }
 
-/// Returns the warning for an invalid setting that must stay deployable, because release 0.2.0 ignored it.
-pub(crate) fn not_enforced(violation: Violation) -> Notice {
-    let message = format!(
-        "is not enforced: found {}, expected {}",
-        violation.value, violation.expected
-    );
-    Notice::new(NoticeCode::NotEnforced, violation.path, message)
-        .with_remedy("Correct the value, or remove it.")
-}
-
-/// As [`not_enforced`], with a path inside the step.
-pub(crate) fn option_not_enforced(error: ConfigError) -> Notice {
-    not_enforced(Violation::new(error.path, error.value, error.expected).under("configuration"))
-}
-
 /// Returns whether a JSON pointer leads into an option whose policy reports invalid values itself.
 fn is_tolerated(schema: &Value, pointer: &str) -> bool {
     let name = pointer.split('/').nth(1).unwrap_or_default();
@@ -141,7 +126,7 @@ pub(crate) fn unknown_security_settings(
 }
 
 /// Returns the configuration as an object. Null becomes an empty object, and a string is parsed as
-/// JSON, as in older definitions.
+/// JSON, as in Gravitee's definitions.
 ///
 /// # Errors
 /// Fails on a string that holds no JSON object.

@@ -20,6 +20,8 @@ use crate::{
 pub enum Check<C> {
     /// Returns the field that asks for an unsupported feature. Edges also reject such a step.
     Support(fn(&C) -> Option<ConfigError>),
+    /// Returns the invalid fields that block a deployment. A draft can have them, and edges still run a stored deployment that does.
+    Deployment(fn(&C) -> Vec<ConfigError>),
     /// Judges the step where it runs. Edges read only its `protection` and `keys`, so a new rule stops no deployed API.
     Placement(fn(&C, &Placement<'_>, &mut StepReport)),
     /// Returns what the step allows in a phase, so that a change which lowers it is reported.

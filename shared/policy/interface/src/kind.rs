@@ -269,6 +269,9 @@ pub trait RegisteredPolicy: Send + Sync {
     /// configurations are left to [`RegisteredPolicy::compile`].
     fn undeployable(&self, config: &Value) -> Option<ConfigError>;
 
+    /// Runs its [`Check::Deployment`]. An invalid configuration has no blockers.
+    fn blockers(&self, config: &Value) -> Vec<ConfigError>;
+
     /// Runs its [`Check::Limits`]. An invalid configuration has none.
     fn limits(&self, config: &Value, phase: Phase) -> Vec<StatedLimit>;
 
@@ -311,14 +314,22 @@ impl<P: PolicyKind> RegisteredPolicy for P {
     fn undeployable(&self, config: &Value) -> Option<ConfigError> {
         P::CHECKS.iter().find_map(|check| match check {
             Check::Support(check) => check(&parse(config).ok()?),
-            Check::Placement(_) | Check::Limits(_) => None,
+            Check::Deployment(_) | Check::Placement(_) | Check::Limits(_) => None,
         })
+    }
+
+    fn blockers(&self, config: &Value) -> Vec<ConfigError> {
+        let blockers = P::CHECKS.iter().find_map(|check| match check {
+            Check::Deployment(check) => Some(check(&parse(config).ok()?)),
+            Check::Support(_) | Check::Placement(_) | Check::Limits(_) => None,
+        });
+        blockers.unwrap_or_default()
     }
 
     fn limits(&self, config: &Value, phase: Phase) -> Vec<StatedLimit> {
         let limits = P::CHECKS.iter().find_map(|check| match check {
             Check::Limits(limits) => Some(limits(&parse(config).ok()?, phase)),
-            Check::Support(_) | Check::Placement(_) => None,
+            Check::Support(_) | Check::Deployment(_) | Check::Placement(_) => None,
         });
         limits.unwrap_or_default()
     }

@@ -43,7 +43,7 @@ lenient_structs! {
         pub is_access_neutral: bool = "x-access-neutral",
         /// Whether each entry of the list can only reject more requests.
         pub is_deny_list: bool = "x-deny-list",
-        /// Whether the policy only warns of an invalid value of this top-level field, because a release ignored the field.
+        /// Whether an invalid value of this top-level field blocks only the deployment, because stored definitions can have one.
         pub tolerates_invalid: bool = "x-tolerates-invalid",
         /// The value with which a client can get the responses of other clients.
         pub sharing_value: Option<&'a str> = "x-shares-responses",

@@ -1,5 +1,7 @@
 //! APIs: drafts, deployments, history, plans.
 
+#[cfg(test)]
+mod blocker_tests;
 mod closed_plans;
 mod definition;
 mod delete;

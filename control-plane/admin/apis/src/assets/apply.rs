@@ -100,7 +100,8 @@ impl Declarative for Assets {
         {
             return Ok((DeployOutcome::UpToDate(stored.deployed_number), Vec::new()));
         }
-        let violations = tidegate_check::undeployable_asset(canonical, asset);
+        let violations =
+            deploy::blockers(state, environment, &prepared.record.id, asset, canonical)?;
         if !violations.is_empty() {
             return Err(AdminError::Invalid(violations));
         }

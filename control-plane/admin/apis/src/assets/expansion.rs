@@ -9,7 +9,7 @@ use serde_json::Value;
 use tidegate_check::{SharedFlows, Verdict, check_expanded};
 use tidegate_control_admin_core::{AdminError, api_index::ApiIndex, lookup};
 use tidegate_model::{
-    Api, ApiObject, Asset, AssetKind, NoticeCode, Violation,
+    Api, ApiObject, Asset, AssetKind, NoticeCode,
     asset::{ORGANIZATION_ID, SharedPolicyGroup},
 };
 use tidegate_policies::{listener_paths, selector_with_listener_path};
@@ -71,18 +71,6 @@ pub(crate) fn newest(
 ) -> Result<Option<(Api, ApiObject<Value>)>, AdminError> {
     let object = lookup::newest_object(state, environment, id)?;
     Ok(object.and_then(|object| Some((Api::from_canonical(&object.definition).ok()?, object))))
-}
-
-/// Removes the blockers that the running version has too. They must not hold up a change, such as closing a plan.
-pub(super) fn without_known(mut blockers: Vec<Violation>, known: Vec<Violation>) -> Vec<Violation> {
-    for known in known {
-        // The step may have moved.
-        let is_same = |one: &Violation| one.value == known.value && one.expected == known.expected;
-        if let Some(index) = blockers.iter().position(is_same) {
-            blockers.remove(index);
-        }
-    }
-    blockers
 }
 
 /// What the findings about an API's shared steps depend on. One API stands for all that have its profile.
@@ -264,19 +252,4 @@ pub fn apis_with_misplaced_steps(
         }
     }
     Ok(names)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_running_blocker_excuses_one_step_wherever_it_has_moved() {
-        let at = |path| Violation::new(path, "cache", "a key");
-        assert_eq!(without_known(vec![at("b")], vec![at("a")]), []);
-        assert_eq!(
-            without_known(vec![at("b"), at("c")], vec![at("a")]),
-            [at("c")]
-        );
-    }
 }

@@ -13,9 +13,10 @@ use tidegate_model::{
 use tidegate_state::{AssetKind as StoredKind, Collection as _, EnvironmentId, StateReader};
 
 use super::{
-    expansion::{DeployedApi, without_known},
+    expansion::DeployedApi,
     stored::{deployed_asset, deployed_group},
 };
+use crate::deployments::without_known;
 
 /// Maximum length of a group reference in bytes.
 const REFERENCE_BYTES_MAX: usize = 512;

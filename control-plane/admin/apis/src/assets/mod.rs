@@ -30,7 +30,7 @@ pub use self::{
     groups::{Groups, NewGroup},
     kind::Assets,
     objects::Objects,
-    review::{steps_to_review, unsafe_definitions},
+    review::{steps_to_review, undeployable_definitions, unsafe_definitions},
     rights::AssetRules,
     service::AssetService,
     shared_steps::SharedSteps,

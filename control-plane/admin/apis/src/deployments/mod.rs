@@ -1,5 +1,6 @@
 //! What the deployments of APIs and of assets share: their history, their strategy and their rejections.
 
+mod exemptions;
 mod feature_levels;
 mod history;
 mod object;
@@ -11,6 +12,7 @@ mod subject;
 mod withdrawn;
 
 pub use self::{
+    exemptions::restricted_definition,
     feature_levels::FeatureLevels,
     history::historic_document,
     render::deployment,
@@ -21,6 +23,7 @@ pub use self::{
     withdrawn::require_not_withdrawn,
 };
 pub(crate) use self::{
+    exemptions::{only_restricts, without_known},
     history::{History, deployments},
     object::object_bytes,
     render::rejection,

@@ -58,10 +58,7 @@ fn gaps(example: &Example) -> Vec<String> {
         let is_declared = case.api_type.runs(&example.declaration, case.phase);
         let verdict = Deployment::new(example, case, &inputs.good).verdict();
         let has_warning = |code| verdict.notices.iter().any(|notice| notice.code == code);
-        // Release 0.2.0 ignored this phase, so a misplaced step there is reported without blocking a deployment.
-        let is_skipped =
-            case.phase == Phase::EntrypointConnect && has_warning(NoticeCode::NotEnforced);
-        if !verdict.blockers.is_empty() || is_skipped || NOT_RUN.into_iter().any(has_warning) {
+        if !verdict.blockers.is_empty() || NOT_RUN.into_iter().any(has_warning) {
             if is_declared && case.place != Place::Organization {
                 faults.push(format!("{case}: declared, but reported: {verdict:?}"));
             }

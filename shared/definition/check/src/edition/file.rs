@@ -67,7 +67,7 @@ pub fn parse_with_lines(
 }
 
 /// As [`parse_with_lines`], for a cluster at the feature `level`. It writes no default that the cluster would reject, so a
-/// released file also applies during an upgrade.
+/// file also applies during an upgrade.
 ///
 /// # Errors
 /// As [`parse_with_lines`].

@@ -1,5 +1,5 @@
 use serde_json::json;
-use tidegate_model::NoticeCode;
+use tidegate_model::Violation;
 
 use super::{
     convert_to_v2,
@@ -63,20 +63,16 @@ fn an_error_names_the_written_field() {
 }
 
 #[test]
-fn credentials_in_a_released_form_get_a_warning() {
-    for (url, has_warning) in [
+fn credentials_in_a_url_block_the_deployment() {
+    for (url, is_blocked) in [
         ("http://ada:secret@a.test", true),
         ("http://ada:{#secrets.get('/files/a')}@a.test/", true),
         ("http://a.test/@scope?a=b@c", false),
     ] {
-        let notices = crate::check(&api(&format!("path: /, target: {url:?}")), &[]).notices;
-        assert_eq!(
-            notices
-                .iter()
-                .any(|notice| notice.code == NoticeCode::RejectedByEdges),
-            has_warning,
-            "{url}"
-        );
+        let document = api(&format!("path: /, target: {url:?}"));
+        let blockers = crate::undeployable(&document, &crate::check(&document, &[]).api.unwrap());
+        let is_named = |blocker: &Violation| blocker.expected.contains("`Authorization`");
+        assert_eq!(blockers.iter().any(is_named), is_blocked, "{url}");
     }
 }
 

@@ -37,7 +37,7 @@ pub struct Flow {
     pub subscribe: Vec<Step>,
     /// Run on a new native connection, before authentication.
     pub entrypoint_connect: Vec<Step>,
-    /// What is malformed in that phase. Release 0.2.0 deployed any value there, so these are only warnings.
+    /// What is malformed in that phase. Stored definitions can have any value there, so these block only a deployment.
     pub entrypoint_connect_violations: Vec<Violation>,
     /// Run on a new native connection, after authentication.
     pub connect: Vec<Step>,

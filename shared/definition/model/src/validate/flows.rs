@@ -70,7 +70,7 @@ fn check_phases(kind: ApiKind, flow: &Flow, path: &str, collector: &ViolationCol
         ApiKind::Native => &["connect", "interact", "publish", "subscribe"],
     };
     for (phase, steps) in flow.phases() {
-        // Released definitions of any type can have `entrypointConnect`, so its steps only get warnings.
+        // Stored definitions of any type can have `entrypointConnect`, so its steps block only a deployment.
         if !steps.is_empty() && !allowed.contains(&phase) && phase != "entrypointConnect" {
             let found = format!("{} steps", steps.len());
             let expected = format!("no {phase} steps in an API of type {}", kind.as_str());

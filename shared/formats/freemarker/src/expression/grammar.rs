@@ -289,7 +289,7 @@ impl<'s> Parser<'s> {
         let prepared = prepare(&base, builtin.name, &mut arguments);
         match prepared.map_err(|(found, expected)| self.found(found, expected)) {
             Ok(()) => Ok(Expression::Builtin(base, builtin, arguments)),
-            // Deployed templates may have such a format, which earlier releases ignored, and edges must still compile them.
+            // Stored templates can have such a format, and must still compile. `Template::undeployable` reports it.
             Err(error) if builtin.name == "string" => {
                 let plain = Expression::Builtin(base, builtin, Vec::new());
                 Ok(Expression::Unsupported(Box::new(plain), Box::new(error)))

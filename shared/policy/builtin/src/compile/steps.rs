@@ -114,7 +114,7 @@ pub fn compile_wrapped_steps(
             (Ok(result), Some(wrapper)) => {
                 compiled.extend(result.map(|result| wrapper.wrap(&location, result)));
             }
-            // Release 0.2.0 deployed any step there.
+            // Stored deployments can have any step there.
             (Err(violation), _) if ctx.phase == Phase::EntrypointConnect => {
                 tracing::warn!(
                     path = violation.path.as_str(),
@@ -132,8 +132,8 @@ pub fn compile_wrapped_steps(
     }
 }
 
-/// Returns whether a step is in `entrypointConnect` and cannot run there. Release 0.2.0 deployed any step in that phase, so such
-/// a step gets a warning and blocks nothing.
+/// Returns whether a step is in `entrypointConnect` and cannot run there. It blocks a deployment, but a stored one
+/// runs without it.
 pub(crate) fn is_skipped(step: &Step, phase: Phase) -> bool {
     phase == Phase::EntrypointConnect
         && find(&step.policy).is_none_or(|policy| !policy.declaration().phases.contains(&phase))

@@ -31,7 +31,7 @@ pub(super) fn accepts_secrets(plugin: &str, field: &str) -> bool {
         let name = field.split('.').next().unwrap_or_default();
         return !resource.deferred_fields.contains(&name);
     }
-    // Released definitions of these connectors can have references in each other's fields.
+    // Stored deployments of these connectors can have references in each other's fields.
     let is_broker = |name: &str| [MQTT5, RABBITMQ, SOLACE].contains(&name);
     let is_for_plugin =
         |name: &str| name.eq_ignore_ascii_case(plugin) || (is_broker(name) && is_broker(plugin));
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_fields_of_released_definitions_accept_references() {
+    fn the_fields_of_stored_deployments_accept_references() {
         let store = "path content password alias keyPassword certPath certContent keyPath keyContent location certificates certificateChain key";
         let sasl = "username password token tokenUrl clientId clientSecret accessKey secretKey sessionToken saslExtensions.extensionValue";
         let server = "serverHost serverPort virtualHost url vpnName security.auth.username security.auth.password";

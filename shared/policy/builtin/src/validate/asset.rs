@@ -46,7 +46,7 @@ pub fn undeployable_asset(asset: &Asset) -> Vec<Violation> {
         Asset::Organization(organization) => {
             let flows = organization.flows.iter().enumerate();
             for (index, flow) in flows.filter(|(_, flow)| flow.enabled) {
-                undeployable_flow(flow, &format!("flows[{index}]"), &mut violations);
+                undeployable_flow(flow, &format!("flows[{index}]"), false, &mut violations);
             }
         }
         Asset::Dictionary(_) => {}

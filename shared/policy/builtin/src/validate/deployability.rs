@@ -1,13 +1,14 @@
 //! Finds the parts of an API that this release cannot deploy.
 
 use tidegate_model::Violation;
-use tidegate_model::api::{Api, Flow, Plan, PlanStatus, Resource, Selector, Step};
+use tidegate_model::api::{Api, ApiKind, Flow, Plan, PlanStatus, Resource, Selector, Step};
 use tidegate_policy::Phase;
 
 use super::expanded::{SharedFlows, check_expanded};
+use super::findings::Findings;
 use super::flows::{NEEDS_MCP, flows, phases};
-use crate::compile::undeployable_step;
-use crate::configuration::unknown_security_settings;
+use crate::compile::{configuration_violation, is_skipped, undeployable_step};
+use crate::configuration::{normalized, unknown_security_settings};
 use crate::registry::{find, find_security};
 use crate::resources::find_resource;
 
@@ -16,9 +17,10 @@ use crate::resources::find_resource;
 /// security is not implemented.
 #[must_use]
 pub fn undeployable(api: &Api) -> Vec<Violation> {
-    let (mut violations, has_mcp) = (Vec::new(), api.mcp().is_some());
+    let mut violations = Vec::new();
+    let has_mcp = api.mcp().is_some();
     for (flow, path) in flows(api).into_iter().filter(|(flow, _)| flow.enabled) {
-        undeployable_flow(flow, &path, &mut violations);
+        undeployable_flow(flow, &path, api.kind == ApiKind::Native, &mut violations);
         unusable_mcp_selector(flow, &path, has_mcp, &mut violations);
     }
     violations.extend(check_expanded(api, SharedFlows::NONE).own.undeployable);
@@ -79,7 +81,12 @@ fn unusable_resource(resource: &Resource, index: usize) -> Violation {
     )
 }
 
-pub(super) fn undeployable_flow(flow: &Flow, path: &str, violations: &mut Vec<Violation>) {
+pub(super) fn undeployable_flow(
+    flow: &Flow,
+    path: &str,
+    is_kafka: bool,
+    violations: &mut Vec<Violation>,
+) {
     for (index, selector) in flow.selectors.iter().enumerate() {
         // An unknown selector cannot be evaluated, so the flow and its policies would never run.
         if let Selector::Other(_) = selector {
@@ -88,13 +95,50 @@ pub(super) fn undeployable_flow(flow: &Flow, path: &str, violations: &mut Vec<Vi
             violations.push(Violation::new(path, selector.kind(), expected));
         }
     }
-    // No step of `entrypointConnect` blocks a deployment; see `is_skipped`.
-    for (phase, steps) in phases(flow)
-        .into_iter()
-        .filter(|(phase, _)| *phase != Phase::EntrypointConnect)
-    {
+    violations.extend_from_slice(&flow.entrypoint_connect_violations);
+    for (phase, steps) in phases(flow) {
         let path = format!("{path}.{}", phase.flow_field());
-        undeployable_steps(steps, &path, violations);
+        if phase == Phase::EntrypointConnect {
+            for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.enabled) {
+                violations.extend(entrypoint_blockers(
+                    step,
+                    &format!("{path}[{index}]"),
+                    is_kafka,
+                ));
+            }
+        } else {
+            undeployable_steps(steps, &path, violations);
+        }
+    }
+}
+
+/// Lists what is wrong with a step of `entrypointConnect`. Edges would skip it.
+fn entrypoint_blockers(step: &Step, path: &str, is_kafka: bool) -> Vec<Violation> {
+    let misplaced = |expected| {
+        vec![Violation::new(
+            format!("{path}.policy"),
+            &step.policy,
+            expected,
+        )]
+    };
+    if !is_kafka {
+        return misplaced("a step in `request`: only Kafka APIs have `entrypointConnect`");
+    }
+    if is_skipped(step, Phase::EntrypointConnect) {
+        return misplaced("native-ip-filtering: other policies run in `connect` or a later phase");
+    }
+    let mut findings = Findings {
+        api: "",
+        is_kafka,
+        resources: None,
+        violations: Vec::new(),
+        notices: Vec::new(),
+    };
+    findings.step(step, Phase::EntrypointConnect, path);
+    if findings.violations.is_empty() {
+        step_blockers(step, path)
+    } else {
+        findings.violations
     }
 }
 
@@ -124,19 +168,25 @@ fn unusable_mcp_selector(flow: &Flow, path: &str, has_mcp: bool, violations: &mu
 }
 
 pub(super) fn undeployable_steps(steps: &[Step], path: &str, violations: &mut Vec<Violation>) {
-    for (index, step) in steps.iter().enumerate() {
-        if step.enabled {
-            violations.extend(undeployable_step(step, &format!("{path}[{index}]")));
-            if let Some(policy) = find(&step.policy) {
-                let path = format!("{path}[{index}].configuration");
-                violations.extend(unknown_security_settings(
-                    &step.configuration,
-                    &policy.schema(),
-                    &path,
-                ));
-            }
-        }
+    for (index, step) in steps.iter().enumerate().filter(|(_, step)| step.enabled) {
+        violations.extend(step_blockers(step, &format!("{path}[{index}]")));
     }
+}
+
+fn step_blockers(step: &Step, path: &str) -> Vec<Violation> {
+    let mut blockers = Vec::from_iter(undeployable_step(step, path));
+    if let Some(policy) = find(&step.policy) {
+        let path = format!("{path}.configuration");
+        let configuration = normalized(&step.configuration).unwrap_or_default();
+        let errors = policy.blockers(&configuration).into_iter();
+        blockers.extend(errors.map(|error| configuration_violation(error, &path)));
+        blockers.extend(unknown_security_settings(
+            &configuration,
+            &policy.schema(),
+            &path,
+        ));
+    }
+    blockers
 }
 
 fn is_served(plan: &Plan) -> bool {

@@ -13,7 +13,7 @@ use crate::{
         collect_errors, compile_condition, configuration_violation, is_skipped, step_violations,
         undeployable_step,
     },
-    configuration::{check, normalized, not_enforced},
+    configuration::{check, normalized},
     registry::{find, find_security, nearest},
     resources::find_resource,
     validation::oas_validation,
@@ -35,8 +35,6 @@ impl Findings<'_> {
                 self.condition(condition, &format!("{path}.selectors[{index}].condition"));
             }
         }
-        let malformed = flow.entrypoint_connect_violations.iter().cloned();
-        self.notices.extend(malformed.map(not_enforced));
         for (phase, steps) in phases(flow) {
             self.steps(steps, phase, &format!("{path}.{}", phase.flow_field()));
         }
@@ -47,32 +45,16 @@ impl Findings<'_> {
             let path = format!("{path}[{index}]");
             if phase != Phase::EntrypointConnect {
                 self.step(step, phase, &path);
-            } else if step.enabled {
-                self.entrypoint_step(step, &path);
+            } else if step.enabled && self.is_kafka && !is_skipped(step, phase) {
+                // Stored drafts can have any step in this phase, so its violations block only the deployment.
+                let before = self.violations.len();
+                self.step(step, phase, &path);
+                self.violations.truncate(before);
             }
         }
     }
 
-    /// Release 0.2.0 deployed any step in `entrypointConnect`, so every finding is a warning.
-    fn entrypoint_step(&mut self, step: &Step, path: &str) {
-        if !self.is_kafka || is_skipped(step, Phase::EntrypointConnect) {
-            let message = format!("'{}' cannot run in this phase, and is skipped", step.policy);
-            let remedy = if self.is_kafka {
-                "Move the step to `connect`."
-            } else {
-                "Only Kafka APIs have this phase. Use a step in `request`."
-            };
-            self.notices
-                .push(Notice::new(NoticeCode::NotEnforced, path, message).with_remedy(remedy));
-            return;
-        }
-        let before = self.violations.len();
-        self.step(step, Phase::EntrypointConnect, path);
-        self.notices
-            .extend(self.violations.drain(before..).map(not_enforced));
-    }
-
-    fn step(&mut self, step: &Step, phase: Phase, path: &str) {
+    pub(super) fn step(&mut self, step: &Step, phase: Phase, path: &str) {
         if let Some(condition) = &step.message_condition {
             self.condition(condition, &format!("{path}.messageCondition"));
         }

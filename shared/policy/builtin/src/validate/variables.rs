@@ -1,5 +1,5 @@
 //! Warns of expressions that compile but cannot mean what they say: unknown variables and properties, and conditions without
-//! braces. Released definitions can have them, so they do not block a deployment.
+//! braces. Gravitee deploys them too, so they do not block a deployment.
 
 use serde_json::Value;
 use tidegate_expression::Template;

@@ -6,11 +6,12 @@ use tidegate_control_admin_core::{
     authorization::Watcher,
     lookup,
     resource::plain::{PlainHooks as _, Viewer},
+    testing,
 };
 use tidegate_control_admin_gateways::RoutingKind;
 use tidegate_model::Kind;
 use tidegate_proto::admin::v1::apply_result::Outcome;
-use tidegate_state::{Collection as _, Op, op::DeleteEnvironment};
+use tidegate_state::{ApiId, Collection as _, Op, op::DeleteEnvironment};
 
 use super::fixture::{consenting, edge, gateway, object, problems, route, status, with_gateway};
 use crate::admin::{
@@ -157,10 +158,12 @@ fn an_object_goes_with_its_document_or_its_environment() {
 fn an_api_and_a_gateway_share_no_id() {
     for id in ["gateway:eu.main", "gateway:eu.main/shop"] {
         let both = [api(id, "/a"), gateway("eu", "main", 80)];
-        assert_rejected(with_gateway().draft(ADMIN, &both[..1]), "another ID");
         let mut cluster = Cluster::new();
-        assert_rejected(cluster.draft(ADMIN, &both), "another ID");
-        cluster.draft(ADMIN, &both[..1]).unwrap();
+        assert_rejected(cluster.draft(ADMIN, &both[..1]), "another ID");
+        let stored = testing::draft(&ApiId::unchecked(id), &json!({}));
+        cluster
+            .commit(ADMIN, PreparedWrite::from(vec![stored]))
+            .unwrap();
         assert_rejected(cluster.draft(ADMIN, &both[1..]), "another name");
         cluster.draft(ADMIN, &[gateway("eu", "ma", 80)]).unwrap();
     }

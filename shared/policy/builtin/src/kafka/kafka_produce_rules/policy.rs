@@ -27,13 +27,22 @@ impl PolicyKind for KafkaProduceRules {
         protection: Protection::Validation,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Deployment(invalid_options),
+        Check::Placement(check_placement),
+    ];
     type Config = KafkaProduceRulesConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let rules = Rules::compile(config, &mut RuleCompiler::default())?;
         Ok(Compiled::kafka(Shared(Arc::new(rules))))
     }
+}
+
+fn invalid_options(config: &KafkaProduceRulesConfig) -> Vec<ConfigError> {
+    let mut compiler = RuleCompiler::default();
+    let error = Rules::compile(config.clone(), &mut compiler).err();
+    compiler.blockers.into_iter().chain(error).collect()
 }
 
 fn check_placement(

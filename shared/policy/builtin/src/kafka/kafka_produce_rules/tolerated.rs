@@ -1,4 +1,4 @@
-//! An option that release 0.2.0 ignored, so that deployed definitions can have any value in it.
+//! An option in which stored deployments can have any value.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
@@ -11,7 +11,7 @@ use crate::kafka::rules::RuleCompiler;
 pub(super) struct Tolerated<T>(Option<Result<T, ConfigError>>);
 
 impl<T> Tolerated<T> {
-    /// Returns the value of the option `name`. An invalid one is reported, and counts as absent.
+    /// Returns the value of the option `name`. An invalid one blocks the next deployment, and counts as absent.
     pub(super) fn get(&self, name: &str, compiler: &mut RuleCompiler) -> Option<&T> {
         compiler.tolerate(self.0.as_ref()?.as_ref().map_err(|error| {
             let dot = if error.path.starts_with(char::is_alphabetic) {

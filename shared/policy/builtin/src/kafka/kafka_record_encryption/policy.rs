@@ -63,7 +63,7 @@ fn check(config: &KafkaRecordEncryptionConfig, placement: &Placement<'_>, report
         [_, _, _, .., "keys", _]
     ) {
         let message = "this looks like a path of Vault's API, and not like /PROVIDER/MOUNT/NAME";
-        let notice = Notice::new(NoticeCode::RejectedByEdges, "configuration.key", message);
+        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.key", message);
         report
             .notices
             .push(notice.with_remedy("Remove `/keys`, unless it is part of the mount."));

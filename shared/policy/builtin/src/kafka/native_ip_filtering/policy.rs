@@ -12,7 +12,6 @@ use tidegate_policy::{
 
 use super::config::{AddressEntry, NativeIpFilteringConfig};
 use super::ranges::{FORM, Ranges};
-use crate::configuration::option_not_enforced;
 
 /// What expressions can read only after authentication.
 const CLIENT_VALUES: [&str; 5] = [
@@ -42,17 +41,24 @@ impl PolicyKind for NativeIpFiltering {
         // `UsesAddress` is for an address that HTTP headers can forge.
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Deployment(invalid_addresses),
+        Check::Placement(check_placement),
+    ];
     type Config = NativeIpFilteringConfig;
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let (filter, invalid) = Filter::compile(config);
         match invalid.into_iter().next() {
-            // Release 0.2.0 deployed any address in `entrypointConnect`.
+            // Stored deployments can have any address in `entrypointConnect`.
             Some(error) if ctx.phase != Phase::EntrypointConnect => Err(error),
             _ => Ok(Compiled::kafka(filter)),
         }
     }
+}
+
+fn invalid_addresses(config: &NativeIpFilteringConfig) -> Vec<ConfigError> {
+    Filter::compile(config.clone()).1
 }
 
 fn check_placement(
@@ -71,10 +77,6 @@ fn check_placement(
     }
     if placement.phase != Some(Phase::EntrypointConnect) {
         return;
-    }
-    let (_, invalid) = Filter::compile(config.clone());
-    for error in invalid {
-        report.notices.push(option_not_enforced(error));
     }
     texts.push(placement.condition);
     let reads_client = |text: &&str| CLIENT_VALUES.iter().any(|name| text.contains(name));

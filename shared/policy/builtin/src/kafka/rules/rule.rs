@@ -5,7 +5,6 @@ use tidegate_pattern::Pattern;
 use tidegate_policy::{ConfigError, Protection, StepReport};
 
 use super::config::{Choice, ChoiceRule, NumberRule, Operator, RuleAction};
-use crate::configuration::option_not_enforced;
 
 /// The most patterns in a list.
 const PATTERNS_MAX: usize = 100;
@@ -53,6 +52,8 @@ impl Comparison {
 #[derive(Debug, Default)]
 pub(crate) struct RuleCompiler {
     notices: Vec<Notice>,
+    /// The errors that block a deployment. Edges leave those options out.
+    pub(crate) blockers: Vec<ConfigError>,
     /// Whether the step can reject a request.
     pub(crate) forbids: bool,
 }
@@ -121,11 +122,9 @@ impl RuleCompiler {
         None
     }
 
-    /// Turns an error into a warning.
+    /// Records an error as a blocker, and continues without the option.
     pub(crate) fn tolerate<T>(&mut self, result: Result<T, ConfigError>) -> Option<T> {
-        result
-            .map_err(|error| self.notices.push(option_not_enforced(error)))
-            .ok()
+        result.map_err(|error| self.blockers.push(error)).ok()
     }
 
     /// Warns of a pattern such as `team-*`, which is a prefix in `topics` but not as a regular expression.

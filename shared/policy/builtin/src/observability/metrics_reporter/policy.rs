@@ -29,7 +29,7 @@ impl PolicyKind for MetricsReporter {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(unsupported_format)];
     type Config = MetricsReporterConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -56,8 +56,8 @@ impl PolicyKind for MetricsReporter {
     }
 }
 
-fn unsupported(config: &MetricsReporterConfig) -> Option<ConfigError> {
-    Template::undeployable(&config.body).map(body_error)
+fn unsupported_format(config: &MetricsReporterConfig) -> Vec<ConfigError> {
+    Vec::from_iter(Template::undeployable(&config.body).map(body_error))
 }
 
 #[derive(Debug)]

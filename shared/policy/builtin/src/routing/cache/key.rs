@@ -107,7 +107,7 @@ impl Key {
         if accepted.is_some_and(|types| types.contains("text/event-stream")) {
             parts.add("events", &[]);
         }
-        // Environments may share a Redis server and API IDs. `DEFAULT` keeps the released keys.
+        // Environments may share a Redis server and API IDs. Stored keys of `DEFAULT` name no environment.
         let (environment, separator) = match exchange.api.environment.as_str() {
             "DEFAULT" => ("", ""),
             other => (other, "/"),

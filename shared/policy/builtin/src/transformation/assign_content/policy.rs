@@ -27,7 +27,7 @@ impl PolicyKind for AssignContent {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Support(unsupported)];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(unsupported_format)];
     type Config = AssignContentConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -37,8 +37,8 @@ impl PolicyKind for AssignContent {
     }
 }
 
-fn unsupported(config: &AssignContentConfig) -> Option<ConfigError> {
-    Template::undeployable(&config.body).map(body_error)
+fn unsupported_format(config: &AssignContentConfig) -> Vec<ConfigError> {
+    Vec::from_iter(Template::undeployable(&config.body).map(body_error))
 }
 
 #[derive(Debug)]

@@ -130,13 +130,12 @@ fn rejects_unsupported_features_by_name() {
 fn an_unsupported_format_blocks_deployment_but_not_a_deployed_template() {
     let configuration = json!({"body": "${12.5?string('0.0E0')}"});
     let policy = crate::registry::find(NAME).unwrap();
-    let reason = policy.undeployable(&configuration).unwrap();
+    // Edges reject a step that is undeployable.
+    assert_eq!(policy.undeployable(&configuration), None);
+    let reason = policy.blockers(&configuration).remove(0);
     assert_eq!(reason.value, r#"?string("0.0E0") in line 1"#);
     let mut exchange = exchange();
     assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
     assert_eq!(exchange.request.content.bytes().unwrap(), "12.5");
-    assert_eq!(
-        policy.undeployable(&json!({"body": "${1?string('0.0')}"})),
-        None
-    );
+    assert_eq!(policy.blockers(&json!({"body": "${1?string('0.0')}"})), []);
 }

@@ -149,6 +149,7 @@ fn has_text(value: &Value, accepts: fn(&str) -> bool) -> bool {
 }
 
 fn notice(path: String) -> Notice {
-    let message = "the search in aud can mean a whole audience, as in Gravitee, or a part of a single one, as on edges before 0.3.0";
+    let message =
+        "the search in aud can mean a whole audience, as in Gravitee, or a part of a single one";
     Notice::new(NoticeCode::AudienceSearch, path, message)
 }

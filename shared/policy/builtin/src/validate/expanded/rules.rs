@@ -261,7 +261,7 @@ pub(super) fn wrong_group(group: &SharedPolicyGroup, api: ApiKind, phase: Phase)
 }
 
 /// The organisation's flows are for APIs of all types, and a step passes the requests of other types.
-/// In `entrypointConnect`, a step for another type gets a warning.
+/// In `entrypointConnect`, `undeployable` reports a step for another type.
 fn takes_any_type(placed: &PlacedStep<'_>) -> bool {
     placed.owner == Owner::Organization || placed.phase == Phase::EntrypointConnect
 }
