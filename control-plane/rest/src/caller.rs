@@ -70,8 +70,6 @@ pub(crate) struct Caller {
     pub target: String,
     /// The `User-Agent` header.
     pub user_agent: Option<HeaderValue>,
-    /// Whether the request has `Accept` or `Content-Type`.
-    pub names_media_type: bool,
 }
 
 impl Caller {
@@ -101,8 +99,6 @@ impl Caller {
                 .unwrap_or_default(),
             target: target.unwrap_or_default(),
             user_agent: headers.get(header::USER_AGENT).cloned(),
-            names_media_type: headers.contains_key(header::ACCEPT)
-                || headers.contains_key(header::CONTENT_TYPE),
         })
     }
 

@@ -29,10 +29,10 @@ fn the_primary_owner_follows_the_specification_of_a_caller_who_may_transfer() ->
     let bob = Automation::publisher(&system, "bob")?;
     admin.put("/groups", &json!({"hrid": "devs", "name": "Devs"}))?;
     let group = json!({"id": "devs", "type": "GROUP"});
+    ann.put("/apis", &api)?;
     api["primaryOwner"] = group.clone();
     let stays_with = |api: &Value, owner: &str| {
-        let warnings = ann.put("/apis", api)?["errors"].to_string();
-        assert!(warnings.contains("primaryOwner: not applied"), "{warnings}");
+        ann.call("PUT", "/apis", api, 403)?;
         assert_eq!(ann.get("/apis/shop")?["primaryOwner"]["id"], owner);
         anyhow::Ok(())
     };
@@ -67,23 +67,12 @@ fn an_older_operator_deletes_nothing_that_apply_manages() -> anyhow::Result<()> 
     let shop =
         "/management/v2/organizations/DEFAULT/environments/DEFAULT/apis/shop?closePlans=true";
     let till = "/management/organizations/DEFAULT/environments/DEFAULT/applications/till";
-    // An empty header keeps curl from sending its own.
-    for (path, accept, is_operator) in [
-        (shop, "Accept:", true),
-        (till, "Accept:", true),
-        (
-            "/management/v2/environments/DEFAULT/apis/shop?closePlans=true",
-            "Accept:",
-            false,
-        ),
-        (till, "Accept: application/json", false),
+    for (path, agent, is_operator) in [
+        (shop, "User-Agent: Go-http-client/1.1", true),
+        (till, "User-Agent: Go-http-client/1.1", true),
+        (till, "User-Agent: cleanup/1.0", false),
     ] {
-        let response = client.rest.send(
-            "DELETE",
-            path,
-            &["User-Agent: Go-http-client/1.1", accept],
-            None,
-        )?;
+        let response = client.rest.send("DELETE", path, &[agent], None)?;
         assert_eq!(
             response.text.contains("MANAGED_ELSEWHERE"),
             is_operator,

@@ -109,15 +109,17 @@ fn an_import_has_a_notice_if_its_document_is_too_large_for_a_page() -> anyhow::R
 }
 
 #[test]
-fn an_import_that_worked_without_pages_still_works() -> anyhow::Result<()> {
+fn an_import_fails_if_another_api_has_the_name_of_its_page() -> anyhow::Result<()> {
     let system = start()?;
     let (rest, admin) = (Rest::admin(&system)?, Caller::admin(&system)?);
     let import = json!({"payload": OPENAPI.replace("hop", "pare"), "withDocumentation": null});
     rest.post("/apis/_import/swagger", &import)?.json(201)?;
     admin.apply(&page("Shop 1 OpenAPI", "Spare", OPENAPI), "")?;
     let import = json!({"payload": OPENAPI, "withDocumentation": true});
-    let api = rest.post("/apis/_import/swagger", &import)?.json(201)?;
-    assert!(api["notice"].to_string().contains("another API"), "{api}");
+    let problem = rest.post("/apis/_import/swagger", &import)?.json(400)?;
+    assert!(problem.to_string().contains("another API"), "{problem}");
+    let import = json!({"payload": OPENAPI});
+    rest.post("/apis/_import/swagger", &import)?.json(201)?;
     assert_eq!(rest.post("/apis/_import/swagger", &import)?.status, 409);
     Ok(())
 }

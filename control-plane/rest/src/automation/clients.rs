@@ -34,24 +34,7 @@ pub(super) fn of_put(caller: &Caller) -> &'static str {
     }
 }
 
-/// Returns whether a deletion has the form of the operator's: its route and query, and no optional header.
-fn deletes_as_operator(caller: &Caller, kind: Kind) -> bool {
-    let target = caller.target.as_str();
-    let (path, query) = target.split_once('?').unwrap_or((target, ""));
-    let is_v1 = path.starts_with("/management/organizations/");
-    let is_v2 = path.starts_with("/management/v2/organizations/");
-    let is_its_route = match kind {
-        Kind::Api => (is_v1 || is_v2) && query == "closePlans=true",
-        Kind::Application => is_v1 && query.is_empty(),
-        _ => is_v2 && query.is_empty(),
-    };
-    is_its_route
-        && !caller.names_media_type
-        && caller.idempotency_key.is_empty()
-        && caller.if_match.is_empty()
-}
-
-/// Keeps older operators, which delete through the management API, from deleting an object of Terraform or of
+/// Keeps those versions of the operator that delete through the management API from deleting an object of Terraform or of
 /// `apply --managed-by`.
 pub(crate) async fn check_deletion(caller: &Caller, kind: Kind, id: &str) -> Result<(), Problem> {
     if by_user_agent(caller) != OPERATOR {
@@ -63,15 +46,13 @@ pub(crate) async fn check_deletion(caller: &Caller, kind: Kind, id: &str) -> Res
         object: id.to_owned(),
     };
     let found = caller.automation().get_manager(request).await?.into_inner();
-    // Other programs in Go have the same user agent, and 0.2.0 lets them delete what `apply` manages.
-    let applied_by = deletes_as_operator(caller, kind).then_some(found.applied_by);
-    let mut managers = std::iter::once(found.managed_by).chain(applied_by);
+    let mut managers = [found.managed_by, found.applied_by].into_iter();
     let Some(manager) = managers.find(|manager| !["", OPERATOR, OTHER].contains(&manager.as_str()))
     else {
         return Ok(());
     };
     let message = format!(
-        "{kind} {id:?} is managed by {manager}; delete it there, or with `tidegate delete`"
+        "{kind} {id:?} is managed by {manager}; delete it there, or with `tidegate delete`. A program other than the Kubernetes operator must send its own User-Agent"
     );
     Err(Problem::new(
         ErrorKind::FailedPrecondition,

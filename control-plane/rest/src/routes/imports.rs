@@ -10,7 +10,7 @@ use tidegate_control_fairness::{Concurrency, FairQueue, SharedResource};
 use tidegate_import::{Imported, Options};
 use tidegate_model::{
     Edition, ErrorCode, ErrorKind, OPENAPI_BYTES_MAX, OpenapiImport, lenient::Lenient as _, limits,
-    outline::Listener, page,
+    outline::Listener,
 };
 use tidegate_proto::admin::v1::{ApplyRequest, Spelling};
 use tidegate_wire::{problem::Problem, status::violations_status};
@@ -42,7 +42,6 @@ pub(super) fn operations() -> Operations {
             "Creates a stopped API without plans from an OpenAPI, WSDL or AsyncAPI document",
             import_from_openapi,
         )?,
-        // An older node would ignore a field that names the edition, but it rejects an unknown route.
         Operation::new(
             "createApiFromDescription",
             (Method::POST, "/apis/_import/description"),
@@ -228,24 +227,10 @@ async fn import_described(
     let Imported {
         definition,
         page,
-        mut notices,
+        notices,
     } = read.map_err(|violations| Problem::of(&violations_status(&violations)))?;
     let documents = [&definition].into_iter().chain(&page).map(Value::to_string);
-    let api = match apply_with(&caller, documents.collect(), create_request()).await {
-        // Released clients send the option without needing the page, so a taken name or an upgrade in
-        // progress must not fail the import. An invalid API fails again.
-        Err(problem)
-            if page.is_some()
-                && matches!(
-                    problem.code(),
-                    Some(ErrorCode::FeatureLevel | ErrorCode::Invalid)
-                ) =>
-        {
-            notices.push(page::not_kept(&problem.message));
-            apply(&caller, &definition, create_request()).await?
-        }
-        applied => applied?.0,
-    };
+    let (api, _) = apply_with(&caller, documents.collect(), create_request()).await?;
     Ok(ImportedApi::created(
         api,
         notices.iter().map(|one| (&one.path, &one.message)),
