@@ -37,7 +37,7 @@ pub(crate) struct ScoreArgs {
         default_value = "error"
     )]
     pub fail_severity: SeverityArgument,
-    /// Let advisory findings fail too: those of manifests, of LLM and MCP APIs, and of most kinds of secrets
+    /// Also exit with 1 if a page of the API that --api names cannot be scored
     #[arg(long)]
     pub strict: bool,
     /// Print only the findings that fail

@@ -14,7 +14,7 @@ mod stored;
 pub use job::{Job, ScoreKey};
 pub use report::overview;
 pub use rules::Rules;
-pub use scorer::{CachedScore, Scorer, ScorerError};
+pub use scorer::{Scorer, ScorerError};
 pub use stored::{
     FUNCTIONS, FUNCTIONS_MAX, PAGES, PAGES_MAX, RULESETS, RULESETS_MAX, page_key, pages_of,
 };

@@ -23,26 +23,19 @@ pub fn overview(summaries: impl IntoIterator<Item = ScoreSummary>) -> Option<Sco
 }
 
 /// Adds the findings of all rulesets to a document. One that several rulesets report counts once.
-/// Also returns the score without advisory findings.
-pub(crate) fn with_findings(
-    head: ScoredDocument,
-    mut findings: Vec<&Finding>,
-) -> (ScoredDocument, u32) {
+pub(crate) fn with_findings(head: ScoredDocument, mut findings: Vec<&Finding>) -> ScoredDocument {
     findings.sort_by_key(|one| {
         (
             one.range.start,
             &one.code,
             &one.path,
             &one.message,
-            one.is_advisory,
             one.severity,
         )
     });
     findings.dedup_by_key(|one| (one.range.start, &one.code, &one.path, &one.message));
     let counts = Summary::of(findings.iter().copied());
-    findings.sort_by_key(|one| (one.is_advisory, one.severity));
-    let failing = findings.partition_point(|one| !one.is_advisory);
-    let enforced = Summary::of(findings[..failing].iter().copied()).score();
+    findings.sort_by_key(|finding| finding.severity);
     let mut bytes = 0;
     let listed = findings.into_iter().take(FINDINGS_MAX).map(render);
     let mut listed: Vec<_> = listed
@@ -51,10 +44,8 @@ pub(crate) fn with_findings(
             bytes <= FINDINGS_BYTES_MAX
         })
         .collect();
-    let mut advisory_findings = listed.split_off(failing.min(listed.len()));
-    advisory_findings.sort_by_key(|one| (one.start_line, one.start_character));
     listed.sort_by_key(|one| (one.start_line, one.start_character));
-    let document = ScoredDocument {
+    ScoredDocument {
         summary: Some(ScoreSummary {
             score: counts.score(),
             errors: counts.errors,
@@ -63,10 +54,8 @@ pub(crate) fn with_findings(
             hints: counts.hints,
         }),
         findings: listed,
-        advisory_findings,
         ..head
-    };
-    (document, enforced)
+    }
 }
 
 fn render(finding: &Finding) -> ScoreFinding {
@@ -103,7 +92,7 @@ mod tests {
                 ..Finding::error("rule", "a.yaml", "message")
             })
             .collect();
-        let (document, _) = with_findings(
+        let document = with_findings(
             ScoredDocument::default(),
             findings.iter().chain(&findings).collect(),
         );

@@ -12,7 +12,7 @@ use blake3::{Hash, Hasher};
 use quick_cache::{Weighter, sync::Cache};
 use tidegate_control_fairness::{Caller, Concurrency, FairQueue, SharedResource};
 use tidegate_proto::admin::v1::{ScoreReport, ScoreSummary, ScoredDocument, scored_document::Type};
-use tidegate_score::{Finding, LintOptions, NoFiles, mean};
+use tidegate_score::{Finding, LintOptions, NoFiles};
 use tokio::sync::{Mutex, oneshot};
 
 use crate::{
@@ -48,15 +48,6 @@ pub enum ScorerError {
     Panicked,
 }
 
-/// What a node keeps of an API's report.
-#[derive(Clone, Copy, Debug)]
-pub struct CachedScore {
-    /// Counts all findings.
-    pub summary: ScoreSummary,
-    /// The score without advisory findings, which a deployment needs to reach the minimum with.
-    pub enforced: u32,
-}
-
 /// The scorer of one node. Clones share all state.
 #[derive(Clone, Debug)]
 pub struct Scorer {
@@ -68,7 +59,7 @@ pub struct Scorer {
 
 #[derive(Debug)]
 struct Caches {
-    summaries: Cache<ScoreKey, CachedScore>,
+    summaries: Cache<ScoreKey, ScoreSummary>,
     /// By ruleset and document, so that an edit of one leaves the others cached.
     findings: Cache<Hash, Arc<[Finding]>, FindingBytes>,
 }
@@ -111,7 +102,7 @@ impl Default for Scorer {
 
 impl Scorer {
     /// Returns the score of an API, if this node has it.
-    pub fn cached(&self, key: &ScoreKey) -> Option<CachedScore> {
+    pub fn cached(&self, key: &ScoreKey) -> Option<ScoreSummary> {
         self.caches.summaries.get(key)
     }
 
@@ -143,13 +134,11 @@ impl Caches {
     fn run(&self, job: &Job) -> Option<ScoreReport> {
         let end = Instant::now() + JOB_TIME;
         let documents = job.documents().into_iter();
-        let (documents, enforced): (Vec<_>, Vec<_>) = documents
-            .map(|one| self.check(&job.rules, one, end))
+        let documents: Vec<_> = documents
+            .map(|document| self.check(&job.rules, document, end))
             .collect::<Option<_>>()?;
-        let enforced = mean(enforced.into_iter().flatten()).unwrap_or_default();
         let summary = overview(documents.iter().filter_map(|one| one.summary)).unwrap_or_default();
-        self.summaries
-            .insert(job.key, CachedScore { summary, enforced });
+        self.summaries.insert(job.key, summary);
         Some(ScoreReport {
             api_id: job.api.id.to_string(),
             api_name: job.api.name.clone(),
@@ -159,15 +148,9 @@ impl Caches {
         })
     }
 
-    /// Also returns the enforced score of a document that can be read.
-    fn check(
-        &self,
-        rules: &Rules,
-        document: Document,
-        end: Instant,
-    ) -> Option<(ScoredDocument, Option<u32>)> {
+    fn check(&self, rules: &Rules, document: Document, end: Instant) -> Option<ScoredDocument> {
         if !document.head.error.is_empty() {
-            return Some((document.head, None));
+            return Some(document.head);
         }
         let rulesets = rules.select(document.format).into_iter();
         let found = rulesets
@@ -177,8 +160,7 @@ impl Caches {
         let is_page = document.head.r#type() != Type::Definition;
         let findings = found.iter().flat_map(|findings| findings.iter());
         let findings = findings.filter(|finding| is_page || finding.code != "invalid-ref");
-        let (scored, enforced) = report::with_findings(document.head, findings.collect());
-        Some((scored, Some(enforced)))
+        Some(report::with_findings(document.head, findings.collect()))
     }
 
     fn lint(

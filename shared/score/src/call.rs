@@ -22,8 +22,6 @@ pub(crate) struct Violation {
     pub(crate) message: String,
     /// From the root.
     pub(crate) path: Vec<String>,
-    #[serde(skip)]
-    pub(crate) is_advisory: bool,
 }
 
 pub(crate) struct Call<'a> {
@@ -46,7 +44,6 @@ impl Call<'_> {
         self.add(Violation {
             message: message.into(),
             path,
-            is_advisory: false,
         });
     }
 

@@ -71,9 +71,6 @@ pub struct Finding {
     /// The page that explains the rule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub documentation_url: Option<String>,
-    /// Whether `score` fails for it only with `--strict`. Release 0.2.0 does not report it, and exit codes are stable.
-    #[serde(skip)]
-    pub is_advisory: bool,
 }
 
 impl Finding {
@@ -97,7 +94,6 @@ impl Finding {
             range: Range::default(),
             source: source.to_owned(),
             documentation_url: None,
-            is_advisory: false,
         }
     }
 }

@@ -3,14 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use indexmap::IndexSet;
-use tidegate_model::api::ApiKind;
 
 use crate::{
     Files, Finding, Ruleset, Severity, budget,
     budget::Budget,
     call::{Call, Violation},
     document::{Document, Inventory, IssueKind},
-    format::api_kind,
     functions::collation_key,
     message::Variables,
     path::Occurrences,
@@ -156,7 +154,6 @@ impl Run<'_> {
             };
             self.sandbox.reset();
             self.findings.insert(Finding {
-                is_advisory: self.is_advisory(rule),
                 ..Finding::error(
                     code,
                     name,
@@ -225,11 +222,6 @@ impl Run<'_> {
         result
     }
 
-    /// Whether a rule applies only because LLM and MCP APIs have the format of proxy APIs.
-    fn is_advisory(&self, rule: &Rule) -> bool {
-        rule.formats.is_some() && api_kind(&self.inventory.main().root).is_some_and(ApiKind::is_ai)
-    }
-
     fn record(&mut self, code: &str, rule: &Rule, violation: &Violation) {
         let found = self.inventory.locate(&violation.path, rule.is_resolved);
         let Some(severity) = self
@@ -259,7 +251,6 @@ impl Run<'_> {
             path: found.path,
             source: found.document.name.clone(),
             documentation_url: rule.documentation_url.clone(),
-            is_advisory: violation.is_advisory || self.is_advisory(rule),
         });
     }
 }

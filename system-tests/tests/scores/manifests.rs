@@ -34,11 +34,11 @@ fn files_and_stored_apis_of_all_types_have_the_same_findings() -> anyhow::Result
             .map_err(anyhow::Error::from)
     };
     let mut all = String::new();
-    for (kind, connector, header, stored_code) in [
-        ("proxy", "http-proxy", "Authorization", 1),
-        ("proxy", "http-proxy", "X-Api-Key", 0),
-        ("llm-proxy", "llm-proxy", "Authorization", 0),
-        ("mcp-proxy", "mcp-proxy", "Authorization", 0),
+    for (kind, connector, header) in [
+        ("proxy", "http-proxy", "Authorization"),
+        ("proxy", "http-proxy", "X-Api-Key"),
+        ("llm-proxy", "llm-proxy", "Authorization"),
+        ("mcp-proxy", "mcp-proxy", "Authorization"),
     ] {
         let text = careless(kind, connector, header);
         admin.apply(&text, "")?;
@@ -59,13 +59,12 @@ fn files_and_stored_apis_of_all_types_have_the_same_findings() -> anyhow::Result
             codes(serde_json::from_slice(&run(&file)?.stdout)?),
             codes(findings(&admin, kind)?)
         );
-        for (line, code) in [(file, 0), (format!("--api {kind}"), stored_code)] {
+        for line in [file, format!("--api {kind}")] {
             assert_eq!(
                 run(&line)?.status.code(),
-                Some(code),
+                Some(1),
                 "{kind} {header}: {line}"
             );
-            assert_eq!(run(&format!("{line} --strict"))?.status.code(), Some(1));
         }
         all += &text;
     }
@@ -81,14 +80,13 @@ fn files_and_stored_apis_of_all_types_have_the_same_findings() -> anyhow::Result
 }
 
 #[test]
-fn advisory_findings_block_no_deployment() -> anyhow::Result<()> {
+fn the_minimum_score_counts_all_findings_of_an_mcp_api() -> anyhow::Result<()> {
     let system = start()?;
     let admin = Caller::admin(&system)?;
     admin.ok("environment update DEFAULT --minimum-score 100")?;
     admin.apply(&careless("mcp-proxy", "mcp-proxy", "Authorization"), "")?;
     let output = admin.command("deploy mcp-proxy")?.output()?;
-    let has_warning =
-        String::from_utf8_lossy(&output.stderr).contains("advisory findings lower the score");
-    assert!(output.status.success() && has_warning, "{output:?}");
+    let is_named = String::from_utf8_lossy(&output.stderr).contains("has a score of");
+    assert!(!output.status.success() && is_named, "{output:?}");
     Ok(())
 }

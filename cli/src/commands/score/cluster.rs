@@ -64,34 +64,23 @@ pub(super) fn findings(report: ScoreReport) -> (Vec<Finding>, u32) {
             hints,
             ..
         } = document.summary.unwrap_or_default();
-        let (listed, all) = (
-            document.findings.len() + document.advisory_findings.len(),
-            (errors + warnings + infos + hints) as usize,
-        );
+        let mut listed = document.findings;
+        // Nodes of 0.4.0 list some findings separately.
+        listed.extend(document.advisory_findings);
+        let all = (errors + warnings + infos + hints) as usize;
         if !document.error.is_empty() {
             output::note(&output::printable(&format!(
                 "warning: {source} is not scored: {}",
                 document.error
             )));
-        } else if listed < all {
+        } else if listed.len() < all {
             output::note(&output::printable(&format!(
-                "note: {source} has {all} findings, and {listed} are listed"
+                "note: {source} has {all} findings, and {} are listed",
+                listed.len()
             )));
         }
-        let mut listed: Vec<_> = document
-            .findings
-            .into_iter()
-            .map(|one| (one, false))
-            .collect();
-        listed.extend(
-            document
-                .advisory_findings
-                .into_iter()
-                .map(|one| (one, true)),
-        );
-        listed.sort_by_key(|(one, _)| (one.start_line, one.start_character));
-        findings.extend(listed.into_iter().map(|(found, is_advisory)| Finding {
-            is_advisory,
+        listed.sort_by_key(|found| (found.start_line, found.start_character));
+        findings.extend(listed.into_iter().map(|found| Finding {
             severity: u8::try_from(found.severity - 1).unwrap_or_default().into(),
             range: Range {
                 start: Position {

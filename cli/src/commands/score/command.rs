@@ -10,7 +10,6 @@ use std::{
 use serde_json::json;
 use tidegate_model::{
     Edition,
-    api::ApiKind,
     document::{SourceOptions, parse_values, without_tests},
 };
 use tidegate_score::{Finding, LintOptions, Ruleset, Severity, Summary};
@@ -29,8 +28,16 @@ use crate::{
 pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure> {
     let destinations = destinations(args)?;
 
+    let mut has_unscored_page = false;
     let (mut findings, score) = match &args.api {
-        Some(api) => cluster::findings(cluster::report(global, api).await?),
+        Some(api) => {
+            let report = cluster::report(global, api).await?;
+            has_unscored_page = report
+                .documents
+                .iter()
+                .any(|document| !document.error.is_empty());
+            cluster::findings(report)
+        }
         None if args.all => return cluster::list(global).await,
         None => lint(args)?,
     };
@@ -54,20 +61,21 @@ pub(crate) async fn run(global: &Global, args: &ScoreArgs) -> Result<(), Failure
             (None, ..) => output::raw(text().as_bytes())?,
         }
     }
-    exit(args, &findings)
+    exit(args, &findings)?;
+    if args.strict && has_unscored_page {
+        return Err(Failure::failed(
+            "--strict allows no page that cannot be scored",
+        ));
+    }
+    Ok(())
 }
 
 fn exit(args: &ScoreArgs, findings: &[Finding]) -> Result<(), Failure> {
-    let serious = findings.iter().filter(|finding| fails(args, finding));
-    let (failing, passing): (Vec<_>, Vec<_>) =
-        serious.partition(|finding| args.strict || !finding.is_advisory);
-    if !passing.is_empty() && !args.quiet {
-        output::note(&format!(
-            "note: add --strict to fail on {}",
-            formats::counted(passing.len(), "advisory finding")
-        ));
-    }
-    match failing.len() {
+    match findings
+        .iter()
+        .filter(|finding| fails(args, finding))
+        .count()
+    {
         0 => Ok(()),
         _ if args.quiet => Err(Failure::failed("")),
         failing => Err(Failure::failed(format!(
@@ -159,12 +167,6 @@ fn lint_file(args: &ScoreArgs, ruleset: &Ruleset, name: &str, text: &str) -> Vec
     let mut written = ruleset.lint(name, text, &Disk, options);
     let mut apis = ruleset.lint_manifests(name, text, tidegate_check::parse_with_lines);
     if apis.is_empty() {
-        // With these flags, an LLM or MCP API fails in release 0.2.0 too, for its format.
-        let fails_unknown = !args.ignore_unknown_format
-            && Severity::Warn <= Severity::from(args.fail_severity as u8);
-        if fails_unknown && written.iter().any(|one| one.is_advisory) && is_ai_export(name, text) {
-            written.iter_mut().for_each(|one| one.is_advisory = false);
-        }
         return vec![written];
     }
     let documents = parse_values(name, text.as_bytes(), SourceOptions::DEFINITION);
@@ -173,26 +175,12 @@ fn lint_file(args: &ScoreArgs, ruleset: &Ruleset, name: &str, text: &str) -> Vec
             "note: {name}: only the APIs among its documents are scored"
         ));
     }
-    // Nothing is advisory where the file as it is written fails already.
-    let is_advisory = !written.iter().any(|finding| fails(args, finding));
-    for finding in apis.iter_mut().flatten() {
-        finding.is_advisory = is_advisory;
-    }
     written.retain(|finding| {
         !["parser", "invalid-ref", "unrecognized-format"].contains(&finding.code.as_str())
     });
     apis[0].append(&mut written);
     apis[0].sort_by_key(|finding| finding.range.start);
     apis
-}
-
-fn is_ai_export(name: &str, text: &str) -> bool {
-    let exports =
-        parse_values(name, text.as_bytes(), SourceOptions::DEFINITION).unwrap_or_default();
-    exports
-        .last()
-        .and_then(|export| ApiKind::parse(export["api"]["type"].as_str()?))
-        .is_some_and(ApiKind::is_ai)
 }
 
 /// A format and its file. `None` is the default format, or standard output.

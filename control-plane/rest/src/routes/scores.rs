@@ -152,12 +152,7 @@ impl From<proto::ScoredDocument> for ScoringAsset {
         Self {
             name: document.name,
             kind,
-            diagnostics: document
-                .findings
-                .into_iter()
-                .chain(document.advisory_findings)
-                .map(Into::into)
-                .collect(),
+            diagnostics: document.findings.into_iter().map(Into::into).collect(),
             errors: Vec::from_iter(error),
         }
     }

@@ -70,37 +70,8 @@ pub(super) fn no_literal_secrets(export: &Value, call: &mut Call<'_>) {
                 call.add(Violation {
                     message: "the secret is in clear text".to_owned(),
                     path: path.collect(),
-                    is_advisory: !is_failing_secret(part, secret.path),
                 });
             }
         });
     }
-}
-
-/// These names are frozen: they decide on the exit code, not on what is a secret.
-fn is_failing_secret(part: &serde_json::Value, path: &[String]) -> bool {
-    let Some((field, parent)) = path.split_last() else {
-        return true;
-    };
-    if field != "value" {
-        return [
-            "password",
-            "keyPassword",
-            "clientSecret",
-            "secretKey",
-            "secretAccessKey",
-        ]
-        .contains(&field.as_str());
-    }
-    let [name, key] = ["name", "key"].map(|label| {
-        let label = part.pointer(&format!("/{}/{label}", parent.join("/")));
-        label
-            .and_then(serde_json::Value::as_str)
-            .unwrap_or_default()
-            .to_ascii_lowercase()
-    });
-    name.trim_start_matches("proxy-") == "authorization"
-        || key.contains("password")
-        || key.contains("secret")
-        || key.ends_with("token")
 }

@@ -4,14 +4,15 @@
 use std::{fmt::Debug, sync::Arc};
 
 use futures::future::BoxFuture;
+use tidegate_control_admin_apis::deployments::restricted_definition;
 use tidegate_control_admin_core::{
     AdminError, CheckRule, PendingWrite, PreparedWrite, dry_run::after as state_after,
     environment_settings::EnvironmentSettings, error::Prerequisite, lookup, write::Notices,
 };
 use tidegate_control_credentials::Deadline;
 use tidegate_control_rights::{ENVIRONMENTS, decode};
-use tidegate_control_score::{CachedScore, Job, Rules, ScoreKey, Scorer, ScorerError};
-use tidegate_model::{ErrorCode, Kind, Notice, NoticeCode, access::minimum_score};
+use tidegate_control_score::{Job, Rules, ScoreKey, Scorer, ScorerError};
+use tidegate_model::{ErrorCode, access::minimum_score, deployed_part::deployed_part};
 use tidegate_proto::admin::v1::ScoreReport;
 use tidegate_state::{Op, StateReader};
 use tokio::time::timeout;
@@ -23,8 +24,8 @@ const UNSCORED_BYTES_MAX: usize = 64 << 20;
 pub struct MinimumScore(pub Scorer);
 
 impl CheckRule for MinimumScore {
-    fn check(&self, write: &PendingWrite<'_>, notices: &mut Notices) -> Result<(), AdminError> {
-        enforce(&self.0, write.state, write.prepared, notices)
+    fn check(&self, write: &PendingWrite<'_>, _notices: &mut Notices) -> Result<(), AdminError> {
+        enforce(&self.0, write.state, write.prepared)
     }
 }
 
@@ -44,14 +45,13 @@ impl Prerequisite for Unscored {
 }
 
 /// Rejects a write that deploys an API with too low a score. The pages, rulesets and settings of the same write count.
-/// A rollback passes, because it is how an incident is ended.
+/// A rollback passes, and so does a deployment that only withdraws access or replaces a credential, because those end incidents.
 ///
 /// Reads have few threads, so this only looks scores up. It defers the write for missing ones.
 fn enforce(
     scorer: &Scorer,
     state: &dyn StateReader,
     write: &PreparedWrite,
-    notices: &mut Notices,
 ) -> Result<(), AdminError> {
     let deployments: Vec<_> = write
         .ops
@@ -83,25 +83,18 @@ fn enforce(
     let (mut unscored, mut bytes) = (Vec::new(), 0);
     for deploy in deployments {
         let api = lookup::api(&after, environment, &deploy.api_id)?.value;
+        let definition = deployed_part(&lookup::document(&api)?);
+        if restricted_definition(state, environment, &api.id, &definition)?.is_some() {
+            continue;
+        }
         match scorer.cached(&ScoreKey::of(&after, environment, &api, &rules)?) {
-            Some(CachedScore { summary, enforced }) if enforced < minimum => {
+            Some(summary) if summary.score < minimum => {
                 let message = format!(
                     "API {:?} has a score of {} %, and environment {environment:?} deploys only from {minimum} %: \
                      store it without deploying, and list its findings with `tidegate score --api`",
                     api.name, summary.score
                 );
                 return Err(AdminError::precondition(ErrorCode::ScoreTooLow, message));
-            }
-            Some(CachedScore { summary, .. }) if summary.score < minimum => {
-                let message = format!(
-                    "advisory findings lower the score to {} %, below the minimum of {minimum} %",
-                    summary.score
-                );
-                notices.add(
-                    Kind::Api,
-                    &deploy.api_id,
-                    Notice::new(NoticeCode::ScoreBelowMinimum, "", message),
-                );
             }
             None if bytes < UNSCORED_BYTES_MAX => {
                 let job = Job::read(&after, environment, api, Arc::clone(&rules))?;

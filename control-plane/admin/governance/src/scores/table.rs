@@ -110,7 +110,7 @@ impl<const N: usize> Selection<N> {
                 let mut scores = [None; N];
                 for (score, rules) in scores.iter_mut().zip(&self.rules) {
                     let key = ScoreKey::of(state, &self.environment, &api, rules)?;
-                    *score = scorer.cached(&key).map(|cached| cached.summary);
+                    *score = scorer.cached(&key);
                 }
                 rows.push(Row {
                     id: api.id.into(),
