@@ -42,7 +42,7 @@ pub(crate) const DEPLOYMENT_COLUMNS: &[Column] = &[
     column("AUTHOR", "author"),
     column("CREATED", "createdAt"),
     column("MESSAGE", "message"),
-    column("REFUSED BY", "rejectedBy"),
+    column("REJECTED BY", "rejectedBy"),
     wide("ROLLBACK OF", "rollbackOf"),
     wide("REFUSALS", "rejections"),
 ];
@@ -82,8 +82,8 @@ pub(crate) const EDGE_COLUMNS: &[Column] = &[
     column("LAG", "lag"),
     column("STATE", "state"),
     column("VERSION", "version"),
-    column("REFUSED AT", "lastRejectionAt"),
-    column("LAST REFUSAL", "lastRejection"),
+    column("REJECTED AT", "lastRejectionAt"),
+    column("LAST REJECTION", "lastRejection"),
     wide("NODE", "nodeId"),
     wide("LAST SEEN", "lastSeenAt"),
     wide("ENVIRONMENT", "environment"),
@@ -166,7 +166,6 @@ pub(crate) fn quota(quota: &pb::Quota) -> Value {
     json!({
         "id": quota.id,
         "key": quota.key,
-        // Nodes of an older release send no names.
         "name": if quota.name.is_empty() { &quota.key } else { &quota.name },
         "api": text(&quota.api_name),
         "limit": quota.limit,
@@ -221,8 +220,7 @@ pub(crate) fn edge(edge: &pb::Edge) -> Value {
     json!({
         "id": edge.id,
         "connected": edge.connected,
-        // Nodes of older releases report none.
-        "state": (edge.state != 0).then(|| strip_enum_prefix(edge.state().as_str_name(), "EDGE_STATE_")),
+        "state": strip_enum_prefix(edge.state().as_str_name(), "EDGE_STATE_"),
         "environment": edge.environment,
         "region": edge.region,
         "tags": edge.tags,

@@ -11,6 +11,7 @@ use crate::{
 
 pub(crate) const ROLLOUT_COLUMNS: &[Column] = &[
     column("API", "api"),
+    column("KIND", "kind"),
     column("DEPLOYMENT", "deployment"),
     column("STATE", "state"),
     column("WAVE", "wave"),

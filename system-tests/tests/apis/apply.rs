@@ -437,7 +437,7 @@ fn history_lists_rejecting_edges(system: &System) -> anyhow::Result<()> {
     let file = system.write("proxied.yaml", &definition)?;
     system.fails(&["apply", "-f", &file, "--deploy", "--wait"])?;
     let history = system.ok(&["history", "Proxied"])?;
-    assert!(history.contains("REFUSED BY") && history.contains("edge-1"));
+    assert!(history.contains("REJECTED BY") && history.contains("edge-1"));
     Ok(())
 }
 

@@ -27,12 +27,8 @@ const DISCOURAGED: &[(&str, &str)] = &[
     ),
 ];
 
-/// Released or stored text that contains a discouraged word.
-const EXCEPTIONS: &[&str] = &[
-    "LAST REFUSAL",
-    "What the upstream answers.",
-    "nobody joins with a token of this kind",
-];
+/// The rejections of the state machine are hashed into its digest, so their wording never changes.
+const STORED_MESSAGES: &str = "control-plane/state/src/stored_message.rs";
 
 /// Keywords that introduce a name.
 const DECLARATIONS: &[&str] = &[
@@ -42,7 +38,8 @@ const DECLARATIONS: &[&str] = &[
 pub(super) fn check(root: &Path, files: &[PathBuf]) -> anyhow::Result<Vec<String>> {
     let mut problems = Vec::new();
     // This file lists the words.
-    for path in files.iter().filter(|path| !path.ends_with(file!())) {
+    let is_checked = |path: &&PathBuf| !path.ends_with(file!()) && !path.ends_with(STORED_MESSAGES);
+    for path in files.iter().filter(is_checked) {
         let text = fs::read_to_string(root.join(path))?;
         for (line, word, preferred) in find_discouraged(path, &text) {
             let path = path.display();
@@ -61,15 +58,12 @@ fn find_discouraged(path: &Path, text: &str) -> Vec<(usize, String, &'static str
     for (index, line) in text.lines().enumerate() {
         in_code_block ^= line.starts_with("```");
         in_tests |= line == "mod tests {";
-        let line = EXCEPTIONS
-            .iter()
-            .fold(line.to_owned(), |line, text| line.replace(text, ""));
         let (code, prose) = match extension {
             Some("md") if in_code_block => continue,
-            Some("md") => ("", line.as_str()),
-            _ => line.split_once("//").unwrap_or((&line, "")),
+            Some("md") => ("", line),
+            _ => line.split_once("//").unwrap_or((line, "")),
         };
-        // Code spans quote released names.
+        // Code spans quote names of the wire protocol.
         let mut checked: Vec<&str> = prose.split('`').step_by(2).collect();
         if extension == Some("rs") {
             checked.extend(declared_names(code));
@@ -143,16 +137,12 @@ mod tests {
     }
 
     #[test]
-    fn accepts_released_names_and_test_data() {
+    fn accepts_quoted_names_and_test_data() {
         assert_eq!(
             count(
                 "a.rs",
                 "let kind = answer::Kind::Busy; // `Answer`, artifacts"
             ),
-            0
-        );
-        assert_eq!(
-            count("a.rs", "column(\"LAST REFUSAL\", \"lastRefusal\")"),
             0
         );
         assert_eq!(count("tests.rs", "login(\"nobody at all\")"), 0);

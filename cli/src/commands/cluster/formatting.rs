@@ -112,23 +112,22 @@ pub(super) fn diagnosis_texts(diagnosis: &pb::Diagnosis) -> Vec<String> {
     texts
 }
 
-/// What is no error is a warning.
 fn finding_text(finding: &pb::Finding) -> String {
-    let is_error = finding.severity() == pb::finding::Severity::Error;
-    let label = if is_error { "error" } else { "warning" };
     format!(
-        "{label}  {}\n  {}\n  → {}",
-        finding.code, finding.message, finding.remedy
+        "{}  {}\n  {}\n  → {}",
+        severity(finding),
+        finding.code,
+        finding.message,
+        finding.remedy
     )
 }
 
-/// Returns the released name of a severity in JSON.
+/// What is no error is a warning.
 fn severity(finding: &pb::Finding) -> &'static str {
-    match finding.severity() {
-        pb::finding::Severity::Unspecified => "unknown",
-        pb::finding::Severity::Notice => "notice",
-        pb::finding::Severity::Warning => "warning",
-        pb::finding::Severity::Error => "error",
+    if finding.severity() == pb::finding::Severity::Error {
+        "error"
+    } else {
+        "warning"
     }
 }
 
@@ -164,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn text_has_only_errors_and_warnings_and_json_keeps_its_names() {
+    fn text_and_json_have_only_errors_and_warnings() {
         use pb::finding::Severity::{Error, Notice, Warning};
         let finding = |severity: pb::finding::Severity| pb::Finding {
             severity: severity.into(),
@@ -185,7 +184,7 @@ mod tests {
             "Before warning Health error warning warning 4"
         );
         assert_eq!(texts[6], "4 checks, 3 problems found");
-        assert_eq!(diagnosis(&found)["findings"][2]["severity"], "notice");
+        assert_eq!(diagnosis(&found)["findings"][2]["severity"], "warning");
     }
 
     #[test]

@@ -26,10 +26,8 @@ pub(crate) async fn history(global: &Global, target: ResourceRef) -> Result<(), 
     let deployments = all(global, target.kind.asset, &target.name).await?;
     let mut rows: Vec<_> = deployments.iter().map(render::deployment).collect();
     let mut columns = render::DEPLOYMENT_COLUMNS.to_vec();
-    // Only where it says something: the table of a history without rollouts is a released format.
-    let has_rollout = deployments.iter().any(|one| rollout_cell(one).is_some());
-    if has_rollout && matches!(global.output, Format::Table | Format::Wide) {
-        columns.push(column("ROLLOUT", "rollout"));
+    columns.push(column("ROLLOUT", "rollout"));
+    if matches!(global.output, Format::Table | Format::Wide) {
         for (row, deployment) in rows.iter_mut().zip(&deployments) {
             *row = json!(HistoryRow {
                 deployment: row.take(),

@@ -81,6 +81,7 @@ const STATUS_COLUMNS: &[Column] = &[
     column("API", "api"),
     column("CONDITION", "condition"),
     column("DETAIL", "detail"),
+    column("MUTED UNTIL", "mutedUntil"),
     wide("ID", "id"),
 ];
 const EVENT_COLUMNS: &[Column] = &[
@@ -118,12 +119,7 @@ async fn list(global: &Global, api: String) -> Result<(), Failure> {
     .await?;
     alerts.sort_by(|a, b| a.name.cmp(&b.name));
     let rows = alerts.iter().map(status).collect();
-    let mut columns = STATUS_COLUMNS.to_vec();
-    // Only where it says something: the table without it is a released format.
-    if alerts.iter().any(|alert| alert.muted_until_ms > 0) {
-        columns.push(column("MUTED UNTIL", "mutedUntil"));
-    }
-    output::list(global.output, &columns, rows)
+    output::list(global.output, STATUS_COLUMNS, rows)
 }
 
 async fn mute(global: &Global, alert: String, duration: Duration) -> Result<(), Failure> {

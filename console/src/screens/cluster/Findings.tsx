@@ -42,7 +42,7 @@ function FindingList({ findings }: { findings: Finding[] }): ReactNode {
   return (
     <Stack component="ul" gap="sm" m={0} p={0}>
       {findings.map(({ severity, code, message, remedy }) => {
-        const [tone, label] = SEVERITIES[severity] ?? ["off", "Notice"];
+        const [tone, label] = SEVERITIES[severity] ?? ["off", "Warning"];
         return (
           <Group component="li" key={code + message} gap="xs" align="flex-start" wrap="nowrap">
             <Box w={84} flex="none">

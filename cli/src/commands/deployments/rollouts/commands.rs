@@ -21,8 +21,7 @@ use crate::{
     },
     connection::{self, Cluster},
     failure::Failure,
-    output::{self, column},
-    render,
+    output, render,
 };
 
 pub(crate) async fn run(global: &Global, command: RolloutCommand) -> Result<(), Failure> {
@@ -132,12 +131,7 @@ async fn list(global: &Global, client: &mut RolloutServiceClient<Cluster>) -> Re
     };
     let rollouts = message(client.list_rollouts(request).await)?.rollouts;
     let rows = rollouts.iter().map(render::rollout).collect();
-    let mut columns = render::ROLLOUT_COLUMNS.to_vec();
-    // Only where it says something: the table without it is a released format.
-    if rollouts.iter().any(|rollout| rollout.asset_kind != 0) {
-        columns.insert(1, column("KIND", "kind"));
-    }
-    output::list(global.output, &columns, rows)
+    output::list(global.output, render::ROLLOUT_COLUMNS, rows)
 }
 
 /// Waits for the end of `rollout` and for the edges, and prints the status that `request` then returns.

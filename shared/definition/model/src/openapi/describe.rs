@@ -153,7 +153,7 @@ fn path_item(path: &str, methods: &BTreeSet<String>) -> Value {
     }
     for method in methods {
         let operation =
-            json!({"responses": {"default": {"description": "What the upstream answers."}}});
+            json!({"responses": {"default": {"description": "The response of the upstream."}}});
         item.insert(method.clone(), operation);
     }
     Value::Object(item)
