@@ -23,8 +23,6 @@ enum Kind {
     Differs,
     /// The node is too old for the call.
     Unsupported,
-    /// The node is too old for the call, and denies it for lack of an access rule.
-    UnknownMethod,
 }
 
 impl Failure {
@@ -61,11 +59,11 @@ impl Failure {
 
     /// Returns whether the caller lacks a permission.
     pub(crate) fn is_denied(&self) -> bool {
-        matches!(self.kind, Kind::Denied | Kind::UnknownMethod)
+        matches!(self.kind, Kind::Denied)
     }
 
     pub(crate) fn is_unsupported(&self) -> bool {
-        matches!(self.kind, Kind::Unsupported | Kind::UnknownMethod)
+        matches!(self.kind, Kind::Unsupported)
     }
 
     /// No control-plane node could be reached (exit code 3).
@@ -93,7 +91,7 @@ impl Failure {
 
     pub(crate) fn exit_code(&self) -> ExitCode {
         ExitCode::from(match self.kind {
-            Kind::Failed | Kind::Denied | Kind::Unsupported | Kind::UnknownMethod => 1,
+            Kind::Failed | Kind::Denied | Kind::Unsupported => 1,
             Kind::Usage => 2,
             Kind::Unreachable => 3,
             Kind::Differs => 4,
@@ -107,11 +105,6 @@ pub(crate) fn if_permitted<T>(result: Result<T, impl Into<Failure>>) -> Result<O
         Err(failure) if failure.is_denied() => Ok(None),
         result => result.map(Some),
     }
-}
-
-/// Returns whether the node is too old for a call. It denies a method for which it has no access rule.
-pub(crate) fn is_unknown_method(status: &Status) -> bool {
-    status.code() == Code::Unimplemented || status.message() == "no such method"
 }
 
 /// Returns whether a poll should be repeated. A connection that breaks during a call is reported as
@@ -146,12 +139,10 @@ impl From<Status> for Failure {
         let timed_out = status.message() == "Timeout expired";
         let kind = if timed_out || status.code() == Code::Unavailable {
             Kind::Unreachable
-        } else if status.code() == Code::Unimplemented
-            && ["", "no such method"].contains(&status.message())
+        } else if status.message() == "no such method"
+            || (status.code() == Code::Unimplemented && status.message().is_empty())
         {
             Kind::Unsupported
-        } else if status.message() == "no such method" {
-            Kind::UnknownMethod
         } else if status.code() == Code::PermissionDenied {
             Kind::Denied
         } else {
@@ -162,7 +153,7 @@ impl From<Status> for Failure {
             text if text.contains("invalid compression flag") => {
                 "the server at this address is not a control-plane node".to_owned()
             }
-            _ if matches!(kind, Kind::Unsupported | Kind::UnknownMethod) => "the control-plane node is too old for this command: upgrade all nodes, then run `tidegate cluster raise-level`".to_owned(),
+            _ if matches!(kind, Kind::Unsupported) => "the control-plane node is too old for this command: upgrade all nodes, then run `tidegate cluster raise-level`".to_owned(),
             _ if timed_out => "timed out waiting for the control-plane node".to_owned(),
             // Each command makes its own key.
             text if status.code() == Code::DeadlineExceeded => text.replace(

@@ -171,16 +171,14 @@ test("the home page shows the address that runs, and marks that of a draft", asy
   await expect(state).toContainText("Address/planned/");
 });
 
-test("the preview of an older node does not pass for a harmless one", async ({ page, system }) => {
+test("a failed preview does not pass for a harmless one", async ({ page, system }) => {
   await system.apply([system.api("unjudged")]);
-  // An empty message, and the trailers.
-  const body = "\0\0\0\0\0\x80\0\0\0\x0egrpc-status: 0";
   await page.route("**/PreviewDeployment", (route) =>
-    route.fulfill({ contentType: "application/grpc-web+proto", body: Buffer.from(body, "latin1") }),
+    route.fulfill({ contentType: "application/grpc-web+proto", headers: { "grpc-status": "13" } }),
   );
   await page.goto(system.url("apis/unjudged/deployments"));
   await button(page, "Deploy").click();
-  await expect(page.getByRole("dialog")).toContainText("The impact is unknown");
+  await expect(page.getByRole("dialog")).toContainText("The impact could not be checked");
   await expect(page.getByRole("dialog")).not.toContainText("No breaking change");
   await expect(inDialog(page, "Deploy")).toBeDisabled();
   await page.getByLabel("Continue without knowing the impact").check();

@@ -53,7 +53,6 @@ pub(crate) fn text(prefix: &str, notice: &Notice) -> String {
     let separator = if path.is_empty() { "" } else { ": " };
     let first = printable(&format!("{prefix}{path}{separator}{message} [{code}]"));
     match remedy.as_str() {
-        // An older node sends none.
         "" => first,
         _ => format!("{first}\n    {}", printable(remedy)),
     }

@@ -126,10 +126,6 @@ export function fieldViolations(error: unknown): Violation[] {
     field: inDocument(field),
     description: description
       .replace(/ \((text_)?documents\[\d+\][^)]*\)$/, "")
-      .replace(
-        /^\w+ of tidegate\/v2 ".*/s,
-        "A node before release 0.3.0 cannot create this. Try again when all nodes are upgraded.",
-      )
       .replace("nothing, expected a value (required)", "A value is required")
       .replace(/^("([^"\\]|\\.)*"|[\w.-]+|\[.*\]|\{.*\}), expected /s, "Expected "),
   }));

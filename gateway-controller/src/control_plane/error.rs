@@ -43,8 +43,8 @@ impl From<Status> for ControlError {
                     .collect();
                 Self::Rejected(format!("{message}: {}", details.join("; ")))
             }
-            (Code::PermissionDenied | Code::Unimplemented, _) => Self::Unavailable(format!(
-                "{message}; either the token lacks the permission GATEWAY for this tag and environment, or the node is older than 0.3.0"
+            (Code::PermissionDenied, _) => Self::Unavailable(format!(
+                "{message}; the token needs the permission GATEWAY for this tag and environment"
             )),
             (Code::Unauthenticated, _) => {
                 Self::Unavailable(format!("the controller's token is not accepted: {message}"))
@@ -75,7 +75,7 @@ mod tests {
         for (status, expected) in [
             (Status::unavailable("no leader"), "no leader"),
             (Status::unauthenticated("expired"), "token"),
-            (Status::permission_denied("denied"), "older than 0.3.0"),
+            (Status::permission_denied("denied"), "GATEWAY"),
             (
                 failed_precondition(ErrorCode::FeatureLevel, "level 6", &[]),
                 "level 6",

@@ -4,9 +4,12 @@ use serde::Serialize;
 use tidegate_proto::admin::v1::{
     GetAddressesRequest, address_service_client::AddressServiceClient,
 };
-use tonic::Code;
 
-use crate::{args::Global, connection, failure::Failure};
+use crate::{
+    args::Global,
+    connection,
+    failure::{Failure, if_permitted},
+};
 
 /// Where clients reach an API and the portal.
 #[derive(Serialize)]
@@ -34,7 +37,7 @@ struct Route {
     urls: Vec<String>,
 }
 
-/// Returns `None` if the node runs a release that reports none.
+/// Returns `None` if the caller may not read them.
 pub(super) async fn of_api(global: &Global, api: &str) -> Result<Option<Addresses>, Failure> {
     let request = GetAddressesRequest {
         environment: global.environment.clone(),
@@ -42,12 +45,10 @@ pub(super) async fn of_api(global: &Global, api: &str) -> Result<Option<Addresse
         ..GetAddressesRequest::default()
     };
     let mut client = AddressServiceClient::new(connection::connect(global).await?);
-    let found = match client.get_addresses(request).await {
-        Err(status) if matches!(status.code(), Code::Unimplemented | Code::PermissionDenied) => {
-            return Ok(None);
-        }
-        response => response?.into_inner(),
+    let Some(found) = if_permitted(client.get_addresses(request).await)? else {
+        return Ok(None);
     };
+    let found = found.into_inner();
     let routes = found.routes.into_iter().map(|route| Route {
         name: route.name,
         tag: route.tag,

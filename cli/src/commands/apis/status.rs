@@ -97,7 +97,7 @@ fn print_tables(global: &Global, apis: &[ApiHealth]) -> Result<(), Failure> {
     output::list(global.output, CLUSTER_COLUMNS, clusters)
 }
 
-/// Adds the field `health` to listed APIs. It is null if the node cannot tell, as during an upgrade.
+/// Adds the field `health` to listed APIs. It is null if the node cannot tell.
 pub(crate) async fn with_health(global: &Global, rows: Vec<Value>) -> Vec<Value> {
     if rows.is_empty() {
         return rows;

@@ -10,7 +10,7 @@ use tidegate_proto::admin::v1::{
 };
 
 use super::{
-    apply_files::{check_size, explain_older_node, remove_tests},
+    apply_files::{check_size, remove_tests},
     calls::{MESSAGE_BYTES_MAX, idempotency_key},
     impact::{self, Shown},
 };
@@ -76,10 +76,7 @@ pub(crate) async fn send_files(
     let Some(mut client) = prepare(global, &mut request).await? else {
         return Ok(ApplyResponse::default());
     };
-    let response = client.apply(request).await;
-    Ok(response
-        .map_err(|status| explain_older_node(status.into()))?
-        .into_inner())
+    Ok(client.apply(request).await?.into_inner())
 }
 
 /// Removes the tests from a request, and returns a client for it unless nothing is left to send.
@@ -136,9 +133,6 @@ pub(crate) fn print_after(
     dry_run: bool,
 ) -> Result<(), Failure> {
     shown.update(global, impact::of_results(response));
-    if dry_run && impact::is_unknown(response) {
-        output::note(&format!("warning: {}", impact::UNKNOWN));
-    }
     match global.output {
         Format::Json | Format::Yaml => {
             output::one(global.output, &response.results.iter().map(value).collect())

@@ -1,9 +1,6 @@
 //! Handles the parts of files that a node must not get, or cannot read.
 
-use tidegate_model::{
-    Edition,
-    document::{may_have_tests, without_tests},
-};
+use tidegate_model::document::{may_have_tests, without_tests};
 use tidegate_proto::admin::v1::SourceDocument;
 
 use crate::failure::Failure;
@@ -55,20 +52,8 @@ pub(super) fn check_size(files: &[SourceDocument], bytes_max: usize) -> Result<(
     }
 }
 
-/// Nodes before 0.3.0 report a manifest of a later edition as an unsupported kind.
-pub(crate) fn explain_older_node(failure: Failure) -> Failure {
-    let edition = Edition::V2.api_version();
-    failure.map_message(|message| if message.contains(&format!(" of {edition} \"")) {
-format!("{message}\n{edition} needs nodes of release 0.3.0: upgrade all nodes, then run `tidegate cluster raise-level`")
-} else {
-message
-})
-}
-
 #[cfg(test)]
 mod tests {
-    use tidegate_model::document::unsupported;
-
     use super::*;
 
     fn sent(text: &str) -> Result<usize, String> {
@@ -112,13 +97,5 @@ mod tests {
                 .to_string()
                 .contains("33 MiB, and one command takes 32 MiB")
         );
-    }
-
-    #[test]
-    fn an_older_node_is_named_as_the_cause() {
-        for (kind, is_older) in [("Api of tidegate/v2", true), ("Pod of v1", false)] {
-            let failure = explain_older_node(Failure::failed(unsupported(kind, "a").to_string()));
-            assert_eq!(failure.to_string().contains("upgrade"), is_older);
-        }
     }
 }

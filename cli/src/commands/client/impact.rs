@@ -23,7 +23,6 @@ pub(crate) const WITHDRAWAL_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub(crate) const UNCHECKED: &str =
     "warning: the impact of this change could not be checked in advance";
-pub(super) const UNKNOWN: &str = "the impact is unknown, because the node is too old to report it";
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Action<'a> {
@@ -132,15 +131,12 @@ impl<'a> Change<'a> {
     }
 }
 
-/// Prints a preview as the result of a command. Fails if it has no impact.
+/// Prints a preview as the result of a command.
 pub(crate) fn print_dry_run(
     global: &Global,
     name: &str,
     preview: &PreviewDeploymentResponse,
 ) -> Result<(), Failure> {
-    if preview.impact.is_none() {
-        return Err(Failure::failed(UNKNOWN));
-    }
     show(global, &preview.impact);
     notices::warn(&preview.notices);
     let sentence = match &preview.impact {
@@ -162,9 +158,9 @@ pub(crate) async fn announce_dry_run<E>(
         return Shown::default();
     }
     match tokio::time::timeout(TIMEOUT, dry_run).await {
-        Ok(Ok(preview)) if !is_unknown(&preview) => Shown::print(global, of_results(&preview)),
+        Ok(Ok(preview)) => Shown::print(global, of_results(&preview)),
         Ok(Err(_)) => Shown::default(),
-        Ok(Ok(_)) | Err(_) => Shown::unchecked(),
+        Err(_) => Shown::unchecked(),
     }
 }
 
@@ -173,11 +169,6 @@ pub(crate) fn of_results(response: &ApplyResponse) -> impl Iterator<Item = &Impa
         .results
         .iter()
         .filter_map(|one| one.impact.as_ref())
-}
-
-/// Returns whether a node before 0.3.0 has made a dry run. Later ones give each result an impact, even an empty one.
-pub(super) fn is_unknown(dry_run: &ApplyResponse) -> bool {
-    dry_run.results.iter().any(|one| one.impact.is_none())
 }
 
 /// What was printed before an action.
@@ -256,22 +247,7 @@ pub(crate) fn print_deleted(
 
 #[cfg(test)]
 mod tests {
-    use tidegate_proto::admin::v1::ApplyResult;
-
     use super::*;
-
-    #[test]
-    fn only_an_absent_impact_is_unknown() {
-        let response = |impact| ApplyResponse {
-            results: vec![ApplyResult {
-                impact,
-                ..ApplyResult::default()
-            }],
-        };
-        assert!(is_unknown(&response(None)));
-        assert!(!is_unknown(&response(Some(Impact::default()))));
-        assert!(!is_unknown(&ApplyResponse::default()));
-    }
 
     #[test]
     fn only_what_the_preview_lacked_is_printed_again() {

@@ -10,16 +10,13 @@ use crate::{
     args::{DiffArgs, DiffFormat, Format, Global},
     commands::{
         apis::status,
-        client::{apply, apply_files::explain_older_node, impact},
+        client::{apply, impact},
         files::sources,
     },
-    failure::{Failure, is_unknown_method},
+    failure::Failure,
     output,
     render::{self, findings, markdown, notices},
 };
-
-const OLDER_NODE: &str =
-    "the node is too old to report what this change would break, and what edges run";
 
 struct Comparison {
     response: ApplyResponse,
@@ -59,17 +56,7 @@ async fn compare(global: &Global, mut request: ApplyRequest) -> Result<Compariso
     let is_live = request.live;
     let mut response = match apply::prepare(global, &mut request).await? {
         None => ApplyResponse::default(),
-        Some(mut client) => match client.diff(request.clone()).await {
-            // An older node would ignore `live`, and compare with the drafts.
-            Err(status) if is_unknown_method(&status) && !is_live => {
-                notes.push(OLDER_NODE.to_owned());
-                let response = client.apply(request).await;
-                response
-                    .map_err(|status| explain_older_node(status.into()))?
-                    .into_inner()
-            }
-            response => response?.into_inner(),
-        },
+        Some(mut client) => client.diff(request).await?.into_inner(),
     };
     if is_live && !response.results.is_empty() {
         match status::list(global, &[]).await {

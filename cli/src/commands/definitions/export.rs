@@ -127,7 +127,6 @@ async fn read_all(global: &Global) -> Result<Contents, Failure> {
                 left_out.push(format!("{subfolder} left out: {failure}"));
                 continue;
             }
-            Err(failure) if routing::is_unknown_kind(kind, &failure) => continue,
             exported => exported?,
         };
         for (name, text) in exported {

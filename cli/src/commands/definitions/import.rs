@@ -51,7 +51,6 @@ pub(crate) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
         mode: ApplyMode::Create.into(),
         ..ApplyRequest::default()
     };
-    import_update::check_edition(global, options.edition, &request).await?;
     let mut response = apply::send(global, request).await?;
     apply::add_notices(&mut response, notices);
     apply::print(global, &response, args.dry_run)?;

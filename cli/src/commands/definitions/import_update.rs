@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tidegate_import::{Imported, Options};
 use tidegate_model::{
-    Edition, Notice, NoticeCode, Violation,
+    Notice, NoticeCode, Violation,
     page::{PAGE, PageType},
 };
 use tidegate_proto::admin::v1::{Api, ApplyRequest, TextDocument};
@@ -72,26 +72,7 @@ pub(super) async fn run(
         dry_run,
         ..ApplyRequest::default()
     };
-    check_edition(global, options.edition, &request).await?;
     apply_with_diff(global, request, notices).await
-}
-
-/// Fails unless the cluster honours the defaults that an import has written into its definition.
-///
-/// A node of 0.2.0 would store them as unknown fields. It lacks `Diff`, in which a later node checks the feature level.
-pub(super) async fn check_edition(
-    global: &Global,
-    edition: Edition,
-    request: &ApplyRequest,
-) -> Result<(), Failure> {
-    if edition != Edition::V1 {
-        let mut request = request.clone();
-        request.idempotency_key.clear();
-        if let Some(mut client) = apply::prepare(global, &mut request).await? {
-            client.diff(request).await?;
-        }
-    }
-    Ok(())
 }
 
 /// Returns an API and the definition of its draft.

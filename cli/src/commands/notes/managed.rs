@@ -20,7 +20,7 @@ use crate::{
 /// A warning must not hold up a command during an incident.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Prints the warning. A failure is left to the command itself, and older nodes have no such objects.
+/// Prints the warning. A failure is left to the command itself.
 pub(crate) async fn warn(global: &Global, command: &Command) {
     let Some((kind, object)) = changed_object(command) else {
         return;

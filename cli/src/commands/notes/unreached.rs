@@ -13,7 +13,7 @@ use crate::{
         PlanCommand, RolloutCommand, RotateCommand, SubscriptionCommand, WebhookCommand,
     },
     connection::connect,
-    failure::{Failure, is_unknown_method},
+    failure::Failure,
     output,
 };
 
@@ -145,11 +145,7 @@ async fn list(global: &Global, edges: Edges) -> Result<ListUnreachedEdgesRespons
             environment,
             disconnected_only: edges != Edges::All,
         };
-        let listed = match client.list_unreached_edges(request).await {
-            // A warning after every command would not help during an upgrade.
-            Err(status) if is_unknown_method(&status) => break,
-            listed => listed?.into_inner(),
-        };
+        let listed = client.list_unreached_edges(request).await?.into_inner();
         all.total = all.total.saturating_add(listed.total);
         all.edges.extend(listed.edges);
     }

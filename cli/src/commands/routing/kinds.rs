@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 use tidegate_model::{
-    ErrorCode,
     document::managed_by,
     gateway::{CONTROLLER_MANAGER_PREFIX, GATEWAY, Gateway, ROUTE, Route, RoutingStatus},
 };
@@ -12,7 +11,6 @@ use tidegate_proto::admin::v1::Resource;
 
 use crate::{
     commands::client::{Kind, PlainClient},
-    failure::Failure,
     output::{self, Column, column, wide},
 };
 
@@ -68,11 +66,6 @@ const ROUTE_COLUMNS: &[Column] = &[
 
 pub(crate) fn is_routing(kind: &Kind) -> bool {
     [GATEWAY.name(), ROUTE.name()].contains(&kind.name)
-}
-
-/// Returns whether a list failed because the node is too old to have gateways and routes.
-pub(crate) fn is_unknown_kind(kind: &Kind, failure: &Failure) -> bool {
-    is_routing(kind) && failure.code() == Some(ErrorCode::Invalid)
 }
 
 /// Returns the manager of a rendered resource that comes from Kubernetes.

@@ -8,6 +8,6 @@ mod wait;
 
 pub(crate) use self::{
     delete::delete,
-    kinds::{GATEWAY_KIND, ROUTE_KIND, controller, exportable, is_routing, is_unknown_kind},
+    kinds::{GATEWAY_KIND, ROUTE_KIND, controller, exportable, is_routing},
     wait::wait,
 };

@@ -49,11 +49,11 @@ pub(super) async fn of_tag(
     Ok(response?.into_inner())
 }
 
-/// Returns `None` if the caller sees no gateway or route, or the node is too old to have any. A failed call is a warning.
+/// Returns `None` if the caller sees no gateway or route. A failed call is a warning.
 pub(crate) async fn read(global: &Global) -> Option<GetRoutingStatusResponse> {
     match of_tag(global, "").await {
         Ok(status) => Some(status).filter(|status| status.gateways > 0 || status.routes > 0),
-        Err(failure) if failure.is_denied() || failure.is_unsupported() => None,
+        Err(failure) if failure.is_denied() => None,
         Err(failure) => {
             output::note(&format!(
                 "warning: the health of routes is unknown: {failure}"

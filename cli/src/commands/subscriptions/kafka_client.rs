@@ -5,9 +5,13 @@ use tidegate_proto::admin::v1::{
     CreateSubscriptionResponse, GetAddressesRequest, address_service_client::AddressServiceClient,
 };
 use tidegate_sasl::accounts::user_and_password;
-use tonic::Code;
 
-use crate::{args::Global, connection, failure::Failure, output};
+use crate::{
+    args::Global,
+    connection,
+    failure::{Failure, if_permitted},
+    output,
+};
 
 /// The contents of a file of properties for each library.
 #[derive(Serialize)]
@@ -31,15 +35,9 @@ impl ClientSettings {
             plan_id: subscription.plan_id.clone(),
         };
         let mut client = AddressServiceClient::new(connection::connect(global).await?);
-        let addresses = match client.get_addresses(request).await {
-            Err(status)
-                if matches!(status.code(), Code::Unimplemented | Code::PermissionDenied) =>
-            {
-                return Ok(None);
-            }
-            response => response?.into_inner(),
-        };
-        Ok(addresses.kafka_client.map(|settings| Self {
+        let addresses = if_permitted(client.get_addresses(request).await)?;
+        let settings = addresses.and_then(|response| response.into_inner().kafka_client);
+        Ok(settings.map(|settings| Self {
             java: with_key(&settings.java, &created.api_key, java_string),
             librdkafka: with_key(&settings.librdkafka, &created.api_key, str::to_owned),
         }))

@@ -98,9 +98,7 @@ fn require_consent(impact: Option<&Impact>, args: &TransferArgs) -> Result<(), F
         output::note(&format!("{}: {}", line.label, line.text));
     }
     if impact.is_none() {
-        output::note(
-            "warning: the impact is unknown, because the node is too old or you may not read the API",
-        );
+        output::note("warning: the impact is unknown, because you may not read the API");
     }
     let may_break = impact.is_none_or(|impact| impact.findings.iter().any(|one| one.breaking));
     if may_break && !args.allow_breaking {

@@ -6,8 +6,7 @@ import { Html } from "../viewers/Html";
 /** The description of an API in its heading. A long one begins with its first paragraph. */
 export function Description({ api }: { api: Api }): ReactNode {
   const [isWhole, setIsWhole] = useState(false);
-  // A node of an earlier release sends no HTML.
-  if (!api.descriptionHtml) return api.description;
+  if (!api.descriptionHtml) return null;
   const html = api.descriptionHtml.trim();
   const first = new DOMParser().parseFromString(html, "text/html").querySelector("body > p");
   const hasMore = Boolean(first?.previousElementSibling ?? first?.nextElementSibling);

@@ -8,7 +8,7 @@ import { describeNotice } from "@/client/notices";
 import { counted } from "@/screens/cluster/format";
 import { Messages } from "@/ui/Messages";
 import { ErrorAlert, Loading } from "@/ui/QueryState";
-import { findingsOf, isUnknown, noticesOf, type Preview } from "./preview";
+import { findingsOf, noticesOf, type Preview } from "./preview";
 
 /** The codes of the warnings about what a rollback loses, or does not bring back. */
 const IRREVERSIBLE = ["draft-changes-lost", "plan-stays-closed"];
@@ -36,19 +36,12 @@ export function ImpactReport({ subject, ...preview }: Preview & { subject?: stri
   const changes = [...new Set(describe(subject, groups.other))];
   const omitted = results.reduce((sum, { impact }) => sum + (impact?.omitted ?? 0), 0);
   const notes = [
-    findings.length === 0 && !isUnknown(preview) && "No breaking change was found.",
+    findings.length === 0 && "No breaking change was found.",
     omitted > 0 && `Not listed: ${counted(omitted, "more finding")}.`,
     ...new Set(results.map(({ impact }) => sentenceCase(impact?.missingData ?? ""))),
   ].filter(Boolean);
   return (
     <Stack gap="xs">
-      {isUnknown(preview) && (
-        <Messages
-          color="yellow"
-          title="The impact is unknown"
-          messages={["This node is too old to report what a change will break."]}
-        />
-      )}
       <Messages color="red" title="Breaking changes" messages={describe(subject, groups.breaking)} />
       <Messages
         color="red"

@@ -22,9 +22,9 @@ export function useImpact(request: ImpactRequest, enabled = true): Preview {
   return { results: data && [{ impact: data }], error, isLoading };
 }
 
-/** A node before 0.3.0 previews a change without its impact. */
-export function isUnknown({ results = [], error }: Preview): boolean {
-  return Boolean(error) || results.some(({ impact }) => !impact);
+/** Returns whether the preview has failed. */
+export function isUnknown({ error }: Preview): boolean {
+  return Boolean(error);
 }
 
 export function findingsOf({ results = [] }: Preview): ImpactFinding[] {

@@ -24,7 +24,7 @@ pub(super) fn columns(rows: &[Value]) -> &'static [Column] {
     if has_counts { COLUMNS } else { &[] }
 }
 
-/// Without counts every field is null, because older edges and nodes do not count.
+/// Every field is null for a row without Kafka traffic.
 pub(super) fn fields(counts: Option<KafkaCounts>) -> Value {
     let [produce, fetch] = KafkaRequest::ALL.map(|kind| kind.of(counts));
     let records = counts.and_then(|all| all.records).unwrap_or_default();
