@@ -426,7 +426,7 @@ fn a_condition_on_the_name_of_a_plan_gets_a_notice() {
         let mut step = encryption("a");
         step["condition"] = json!(condition);
         assert_eq!(
-            count("plan-name-compared", &json!({"subscribe": [step]})),
+            count("never-matches", &json!({"subscribe": [step]})),
             expected,
             "{condition}"
         );
