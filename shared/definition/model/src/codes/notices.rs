@@ -64,10 +64,6 @@ codes! {
             => "Deploy the dictionary with that entry, correct the expression, or give it a default with `?:`.",
         EncryptionIncomplete = "encryption-incomplete": "An API decrypts records but encrypts none, or does not decrypt with a key or for a topic that it encrypts."
             => "Put the step in both `publish` and `subscribe`, with the same `key` and `topics`.",
-        SkippedForTools = "skipped-for-tools": "A step depends on the path of the MCP entrypoint, so it does not run for tool calls."
-            => "Give its flow a selector of type `mcp` instead, or the paths of the tools.",
-        UnknownProperty = "unknown-property": "An expression reads a property that its variable does not have."
-            => "Correct the name.",
         UnknownServer = "unknown-server": "A listener has an ID in `servers`, or a Kafka `port`, that the API's edges do not have."
             => "Correct the ID, or start an edge with that server. Remove `port`, unless a load balancer listens there or all clients use plaintext.",
         MissingGroup = "missing-group": "A step names a shared policy group that does not exist."
@@ -98,12 +94,12 @@ codes! {
             => "Leave the headers `__key_schema_id` and `__value_schema_id` alone, and build a new key from the fields of `#message.jsonKey`.",
         SelectorPath = "selector-path": "A selector begins with the listener's path, although it is compared with the path after that."
             => "Remove the listener's path from the selector. If requests do repeat it, write the selector without its first slash.",
+        SkippedForTools = "skipped-for-tools": "A step depends on the path of the MCP entrypoint, so it does not run for tool calls."
+            => "Give its flow a selector of type `mcp` instead, or the paths of the tools.",
         UncheckedMethod = "unchecked-method": "A step that can reject requests does not check a method that another step has overridden."
             => "Select the step for the client's method too, or restrict the new method with `resource-filtering` after the override.",
         UncoveredRoute = "uncovered-route": "A budget or another step does not run for some routes or plans of an LLM API."
             => "Unless that is intended, add the step to a flow for all paths.",
-        UndeployableStep = "undeployable": "`apply --deploy` rejects a step."
-            => "Replace or remove the step.",
         Undeployable = "undeployable": "`apply --deploy` rejects the document."
             => "Give the field the expected value.",
         UnknownCaller = "unknown-caller": "A step needs the caller, but runs before any plan: in the organisation's flows, or in `entrypointConnect`."
@@ -112,6 +108,8 @@ codes! {
             => "Correct the name, or remove the field.",
         UnknownPolicy = "unknown-policy": "A step names a policy that Tidegate does not have."
             => "Correct the name, or remove the step.",
+        UnknownProperty = "unknown-property": "An expression reads a property that its variable does not have."
+            => "Correct the name.",
         UnknownResource = "unknown-resource": "A resource has a type or a setting that Tidegate does not support."
             => "Replace the resource, or remove it.",
         UnknownVariable = "unknown-variable": "An expression reads a variable that does not exist."

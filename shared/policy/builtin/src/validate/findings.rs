@@ -120,7 +120,7 @@ impl Findings<'_> {
                     step.policy, reason.expected
                 )
             };
-            let notice = Notice::new(NoticeCode::UndeployableStep, reason.path, message);
+            let notice = Notice::new(NoticeCode::Undeployable, reason.path, message);
             self.notices
                 .push(notice.with_remedy("Replace or remove the step."));
         }
