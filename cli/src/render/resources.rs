@@ -44,7 +44,7 @@ pub(crate) const DEPLOYMENT_COLUMNS: &[Column] = &[
     column("MESSAGE", "message"),
     column("REJECTED BY", "rejectedBy"),
     wide("ROLLBACK OF", "rollbackOf"),
-    wide("REFUSALS", "rejections"),
+    wide("REJECTIONS", "rejections"),
 ];
 
 pub(crate) const APPLICATION_COLUMNS: &[Column] = &[

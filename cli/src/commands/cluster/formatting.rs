@@ -22,7 +22,7 @@ pub(super) const MEMBER_COLUMNS: &[Column] = &[
     wide("VERSION", "version"),
     wide("LEVEL", "featureLevel"),
     wide("CLOCK AHEAD MS", "clockAheadMs"),
-    wide("CERTIFICATE ENDS", "certificateExpiresAt"),
+    wide("CERTIFICATE EXPIRES", "certificateExpiresAt"),
 ];
 
 pub(super) fn member(member: &pb::Member) -> Value {
