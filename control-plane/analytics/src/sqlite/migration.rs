@@ -206,7 +206,7 @@ mod tests {
                 seen.lock().insert(image(&source));
                 false
             };
-            connection.progress_handler(50, Some(take_image)).unwrap();
+            connection.progress_handler(500, Some(take_image)).unwrap();
             assert!(migrate(&mut connection, content).unwrap());
             images.lock().insert(image(folder.path()));
             drop(connection);
