@@ -52,8 +52,7 @@ impl SwitchTracker {
 }
 
 impl LeaderTask for SwitchTracker {
-    const FAILURE: &'static str =
-        "cannot update the clusters of Kafka APIs; trying again";
+    const FAILURE: &'static str = "cannot update the clusters of Kafka APIs; trying again";
 
     async fn wait(&mut self) {
         sleep(INTERVAL).await;
