@@ -119,12 +119,9 @@ async fn change_remote(
         Some(Ok(response)) => response.into_inner().kind.into(),
         Some(Err(status)) => {
             peers.check_eviction(&status);
-            // The connection was never established, or the leader does not implement this RPC yet.
+            // `Unavailable` means that the connection was never established.
             match status.code() {
                 Code::Unavailable => Outcome::NotLeader(None),
-                Code::Unimplemented => {
-                    Outcome::Rejected("the leader's release is too old for this".to_owned())
-                }
                 _ => Outcome::Unknown(status.to_string()),
             }
         }

@@ -35,9 +35,7 @@ impl BootHistory {
 /// Returns when a duplicate was last seen, given the entries that two nodes have for one edge; 0 for never.
 pub(super) fn seen_ms(one: &PeerEdge, other: &PeerEdge) -> u64 {
     let known = one.duplicate_seen_ms.max(other.duplicate_seen_ms);
-    // Nodes of older releases report no boot ID.
-    let differ =
-        one.boot_id != other.boot_id && !one.boot_id.is_empty() && !other.boot_id.is_empty();
+    let differ = one.boot_id != other.boot_id;
     // The stream of a crashed process may still be open, but it is silent.
     let both_connected = one.connected_since_ms.max(other.connected_since_ms);
     let both_alive = one.last_seen_ms.min(other.last_seen_ms);

@@ -123,7 +123,7 @@ mod tests {
         let within = |millis| Instant::now() + Duration::from_millis(millis);
         let (line, mut pending_query) = QueryChannel::new();
         let responder = async {
-            // The first query reaches an older edge, the second times out, and the third fails when
+            // The first query is unknown to the edge, the second times out, and the third fails when
             // the edge disconnects.
             let first = pending_query.recv().await.unwrap();
             first.reply.send(Answer::default()).unwrap();

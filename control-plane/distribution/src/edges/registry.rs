@@ -144,8 +144,6 @@ impl Registry {
             .collect();
         edge.servers.clone_from(&hello.servers);
         edge.tenant.clone_from(&hello.tenant);
-        edge.follows_waves = hello.follows_waves;
-        edge.follows_asset_waves = hello.follows_asset_waves;
         if std::mem::take(&mut edge.restored) {
             // It may be of an earlier epoch.
             edge.active_revision = 0;
@@ -302,8 +300,6 @@ impl Registry {
                 edge.last_seen_ms
             },
             active_revision: edge.active_revision,
-            follows_waves: edge.follows_waves,
-            follows_asset_waves: edge.follows_asset_waves,
             shares_counters: edge.shares_counters,
             stopping: edge.stopping,
             restored: true,

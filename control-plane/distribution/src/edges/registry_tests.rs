@@ -33,8 +33,6 @@ fn hello(edge_id: &str) -> ValidHello {
         shares_counters: Some(false),
         servers: Vec::new(),
         tenant: String::new(),
-        follows_asset_waves: true,
-        follows_waves: true,
     }
 }
 
@@ -262,7 +260,7 @@ fn edge_is_stopping_until_it_connects_again() {
     };
     registry.report("e", session, &stopping, 1500);
     registry.disconnect("e", session, 1600);
-    assert!(registry.list()[0].stopping && registry.list()[0].follows_waves);
+    assert!(registry.list()[0].stopping);
     connect(&mut registry, 1700);
     assert!(!registry.list()[0].stopping);
 }

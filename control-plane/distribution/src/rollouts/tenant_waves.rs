@@ -62,12 +62,6 @@ impl TenantWaves {
         let groups = self.groups.iter().enumerate();
         let named = groups.filter(|(group, _)| taken.contains(group) != is_inverted);
         Some(Wave {
-            // An edge before 0.3.0 reports no tenant, and reads only this condition.
-            rank_max: if taken.contains(&self.group_of("")) {
-                u64::MAX
-            } else {
-                0
-            },
             tenants: Some(TenantSelector {
                 names: named.flat_map(|(_, names)| names).cloned().collect(),
                 is_inverted,

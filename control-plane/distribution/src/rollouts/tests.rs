@@ -635,19 +635,12 @@ fn a_switch_of_clusters_takes_whole_tenants_with_the_edges_that_join() {
     ] {
         let fleet = switching(wave);
         assert_eq!(fleet.members(), members, "{wave}");
-        let mut waves = fleet.rollout.started_waves();
+        let waves = fleet.rollout.started_waves();
         let joined = EdgeLabels::new("new", "eu", BTreeSet::new());
         for edge in &fleet.edges {
             let joined = joined.clone().with_tenant(&edge.labels.tenant);
             assert_eq!(joined.first_wave(&waves), edge.wave(&waves), "{wave}");
         }
-        // An older edge does not read the tenants.
-        waves.waves[0].tenants = None;
-        assert_eq!(
-            joined.first_wave(&waves).is_some(),
-            members.contains(&5),
-            "{wave}"
-        );
     }
 }
 

@@ -8,7 +8,7 @@ use std::{
 };
 
 use tidegate_consensus::Consensus;
-use tidegate_model::{ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE, edge_requirement, release};
+use tidegate_model::{ObjectKind, SECRET_PENDING, SECRET_UNAVAILABLE};
 use tidegate_state::{
     AssetKind, DeploymentRecord, EnvironmentId, ReadError, Txn,
     op::{Op, RecordRejection},
@@ -59,27 +59,15 @@ impl Rejection {
     }
 }
 
-/// Returns the reason, if an edge of `version` lacks the feature level of an encoded object.
-fn too_new_for(version: &str, object: &[u8]) -> Option<String> {
-    let needed = edge_requirement::level(object);
-    (release::level_of(version)? < needed).then(|| {
-        let release = release::version_of(needed);
-        format!("this deployment has a setting of release {release}, and the edge runs {version}: upgrade the edge")
-    })
-}
-
 /// Collects rejections from all streams of this node.
 #[derive(Debug, Clone)]
 pub(super) struct RejectionRecorder {
-    consensus: Consensus,
     queue: mpsc::Sender<Rejection>,
 }
 
 /// Rejection recorder of one stream.
 #[derive(Debug)]
 pub(super) struct EdgeRejections {
-    consensus: Consensus,
-    edge_version: String,
     edge_id: Arc<str>,
     environment: EnvironmentId,
     queue: mpsc::Sender<Rejection>,
@@ -88,19 +76,16 @@ pub(super) struct EdgeRejections {
 impl RejectionRecorder {
     pub(super) fn start(consensus: Consensus, tasks: &Tasks) -> Self {
         let (queue, rejections) = mpsc::channel(QUEUE_MAX);
-        tasks.spawn("sync rejections", record_all(consensus.clone(), rejections));
-        Self { consensus, queue }
+        tasks.spawn("sync rejections", record_all(consensus, rejections));
+        Self { queue }
     }
 
     pub(super) fn for_edge(
         &self,
         edge_id: &Arc<str>,
-        edge_version: &str,
         environment: &EnvironmentId,
     ) -> EdgeRejections {
         EdgeRejections {
-            consensus: self.consensus.clone(),
-            edge_version: edge_version.to_owned(),
             edge_id: Arc::clone(edge_id),
             environment: environment.clone(),
             queue: self.queue.clone(),
@@ -109,28 +94,6 @@ impl RejectionRecorder {
 }
 
 impl EdgeRejections {
-    /// Gives the reason for each object that is too new for the edge. An edge of 0.3.0 says only that it cannot decode it.
-    pub(super) fn explain(&self, report: &mut Report) {
-        let Report::Nacked { objects, .. } = report else {
-            return;
-        };
-        if release::level_of(&self.edge_version) == Some(release::SUPPORTED) {
-            return;
-        }
-        let state = self.consensus.state();
-        // Only the first rejections have a message, which bounds the reads.
-        for rejected in objects
-            .iter_mut()
-            .filter(|rejected| !rejected.message.is_empty())
-        {
-            if let Ok(Some(object)) = query::object(&state, &rejected.object_hash)
-                && let Some(reason) = too_new_for(&self.edge_version, &object)
-            {
-                rejected.message = reason;
-            }
-        }
-    }
-
     /// Queues the rejections in a report, ignoring pending objects and those outside the edge's view.
     pub(super) fn record_report(&self, report: &Report, newest: &LatestView) {
         let Report::Nacked { objects, .. } = report else {
@@ -345,16 +308,5 @@ mod tests {
             let found = deployment_of(&deployments, &rejection).map(|found| found.number);
             assert_eq!(found, expected, "{hash} {is_live}");
         }
-    }
-
-    #[test]
-    fn only_an_object_above_the_level_of_the_edge_gets_another_reason() {
-        let (new, old) = (br#"{"feature_level": 8}"#, b"{}");
-        assert_eq!(
-            too_new_for("0.3.0", new).unwrap(),
-            "this deployment has a setting of release 0.4.0, and the edge runs 0.3.0: upgrade the edge"
-        );
-        assert_eq!(too_new_for("0.3.0", old), None);
-        assert_eq!(too_new_for("0.4.0", new), None);
     }
 }

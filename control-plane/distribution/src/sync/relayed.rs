@@ -143,10 +143,7 @@ impl Relay<'_> {
         let (connected, mut incoming) = parts.edges.connect(&admitted.hello, &admitted.view_id);
         connected.set_relay(&self.identity.name);
         let environment = EnvironmentId::unchecked(&admitted.hello.environment);
-        let rejections =
-            self.shared
-                .recorder
-                .for_edge(&edge_id, &admitted.hello.version, &environment);
+        let rejections = self.shared.recorder.for_edge(&edge_id, &environment);
         // With nothing published, this session sends nothing; it only parses the edge's reports.
         let params = SessionParams {
             newest: None,
@@ -177,8 +174,7 @@ impl Relay<'_> {
                     let Some(message) = message else { return Ok(()) };
                     for effect in session.handle(Input::Edge(message), 0) {
                         match effect {
-                            Effect::Report(mut report) => {
-                                rejections.explain(&mut report);
+                            Effect::Report(report) => {
                                 connected.report(&report);
                                 rejections.record_report(&report, &newest);
                             }

@@ -175,7 +175,6 @@ impl<'a> Driver<'a> {
         tracing::info!(%edge_id, view_id = admitted.view_id, "edge connected");
         let rejections = shared.recorder.for_edge(
             &edge_id,
-            &admitted.hello.version,
             &EnvironmentId::unchecked(&admitted.hello.environment),
         );
         let origin = Instant::now();
@@ -349,8 +348,7 @@ impl<'a> Driver<'a> {
                         Event::Objects(views.objects(wanted).await)
                     }));
                 }
-                Effect::Report(mut report) => {
-                    self.link.rejections.explain(&mut report);
+                Effect::Report(report) => {
                     self.link.connected.report(&report);
                     self.link.rejections.record_report(&report, &self.newest);
                 }

@@ -9,8 +9,6 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::{ApplyRequest, ImportOptions};
 
 /// Returns the options and the edition, if the request is an import.
-///
-/// The edition is not one of the options, because an older node would ignore it there.
 pub(super) fn requested(
     request: &ApplyRequest,
 ) -> Result<Option<(&ImportOptions, Edition)>, AdminError> {

@@ -49,8 +49,6 @@ pub(super) fn hello(info: &EdgeInfo, held: Option<&VerifiedView>, keyset_version
             .collect(),
         servers: info.servers.clone(),
         tenant: info.tenant.clone(),
-        follows_waves: true,
-        follows_asset_waves: true,
     }
 }
 

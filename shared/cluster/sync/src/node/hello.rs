@@ -13,10 +13,6 @@ const DEFAULT_ENVIRONMENT: &str = "DEFAULT";
 
 /// A checked `Hello`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-#[expect(
-    clippy::struct_excessive_bools,
-    reason = "independent capabilities of the edge"
-)]
 pub struct ValidHello {
     /// Stable name of the edge.
     pub edge_id: String,
@@ -52,10 +48,6 @@ pub struct ValidHello {
     pub tenant: String,
     /// The settings that `doctor` advises against.
     pub unsafe_settings: Vec<UnsafeSetting>,
-    /// Whether the edge follows the waves of rollouts.
-    pub follows_waves: bool,
-    /// Whether it follows those of assets too.
-    pub follows_asset_waves: bool,
 }
 
 impl ValidHello {
@@ -170,8 +162,6 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
             .collect(),
         tenant: shorten(&hello.tenant),
         servers,
-        follows_waves: hello.follows_waves,
-        follows_asset_waves: hello.follows_asset_waves,
     })
 }
 
@@ -341,10 +331,13 @@ mod tests {
             let version = version.to_owned();
             check_hello(Hello { version, ..hello() })
         };
-        check("0.3.0+7cea6187").unwrap();
+        let oldest = release::version_of(release::MINIMUM);
+        check(&format!("{oldest}+0a1b2c3d")).unwrap();
         assert_eq!(
-            check("0.2.0").unwrap_err().to_string(),
-            "this edge runs release 0.2.0, and the nodes support edges from 0.3.0: upgrade the edge"
+            check("0.0.1").unwrap_err().to_string(),
+            format!(
+                "this edge runs release 0.0.1, and the nodes support edges from {oldest}: upgrade the edge"
+            )
         );
     }
 }

@@ -36,10 +36,7 @@ pub(super) fn of_nodes(
         let locations = node.root_key_locations.iter().cloned();
         found.extend(locations.map(|location| (FindingCode::RootKeyOnline, location)));
     }
-    // Unknown if a node does not say.
-    let last_backup_ms = nodes.iter().try_fold(0_u64, |last, node| {
-        node.last_backup_ms.map(|own| own.max(last))
-    });
+    let last_backup_ms = nodes.iter().map(|node| node.last_backup_ms()).max();
     if let Some(last_ms) =
         last_backup_ms.filter(|last| now_ms.saturating_sub(*last) > BACKUP_AGE_MAX_MS)
     {
@@ -65,12 +62,6 @@ pub(super) fn of_edge(edge: &PeerEdge) -> Vec<FindingCode> {
     let found = [
         lacks_https.then_some(FindingCode::HttpsMissing),
         is_exposed.then_some(FindingCode::TechnicalPortExposed),
-        // Edges of 0.3.0 without a list of proxies report only this.
-        (edge.trusts_all_clients
-            && !edge
-                .unsafe_settings()
-                .any(|setting| setting == UnsafeSetting::AnyProxy))
-        .then_some(FindingCode::ProxiesUnrestricted),
     ];
     edge.unsafe_settings()
         .map(code)
@@ -134,12 +125,10 @@ mod tests {
             of_nodes(&[&bare], true, DAY_MS)[0].0,
             FindingCode::PortalOnRestPort
         );
-        for last_backup_ms in [Some(9 * DAY_MS), None] {
-            let other = NodeDescription {
-                last_backup_ms,
-                ..NodeDescription::default()
-            };
-            assert!(of_nodes(&[&bare, &other], true, 10 * DAY_MS).is_empty());
-        }
+        let other = NodeDescription {
+            last_backup_ms: Some(9 * DAY_MS),
+            ..NodeDescription::default()
+        };
+        assert!(of_nodes(&[&bare, &other], true, 10 * DAY_MS).is_empty());
     }
 }
