@@ -120,13 +120,7 @@ impl Quotas {
         let txn = Txn {
             actor: "quotas".to_owned(),
             time_ms: now_ms(),
-            ops: vec![
-                SetHighWaterMarks {
-                    epoch,
-                    marks: self.storable(marks),
-                }
-                .into(),
-            ],
+            ops: vec![SetHighWaterMarks { epoch, marks }.into()],
             ..Txn::default()
         };
         let remaining = deadline.saturating_duration_since(Instant::now());

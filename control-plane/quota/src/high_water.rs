@@ -85,11 +85,10 @@ impl MarkWriter {
             .collect();
         let op = MarkQuotas {
             epoch,
-            marks: quotas.storable(
-                now.iter()
-                    .map(|reservation| reservation.row.clone())
-                    .collect(),
-            ),
+            marks: now
+                .iter()
+                .map(|reservation| reservation.row.clone())
+                .collect(),
         };
         let txn = Txn {
             actor: "quotas".to_owned(),

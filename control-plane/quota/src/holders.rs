@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use tidegate_quota::EdgeId;
-use tidegate_state::{QuotaHolder, QuotaMark, Reply, Txn, op::ChangeQuotaHolders, query};
+use tidegate_state::{QuotaHolder, Reply, Txn, op::ChangeQuotaHolders, query};
 use tidegate_telemetry::clock::now_ms;
 use tokio::time::sleep;
 
@@ -43,20 +43,6 @@ pub(crate) async fn run(quotas: Arc<Quotas>) {
 }
 
 impl Quotas {
-    /// Returns whether all nodes hold tokens back for allowances.
-    fn supports_allowances(&self) -> bool {
-        query::feature_level(&self.consensus().state())
-            .is_ok_and(|level| level >= ChangeQuotaHolders::SINCE)
-    }
-
-    /// Clears what the cluster cannot store yet. A later owner then withdraws the allowances of those windows.
-    pub(crate) fn storable(&self, mut marks: Vec<QuotaMark>) -> Vec<QuotaMark> {
-        if !self.supports_allowances() {
-            marks.iter_mut().for_each(|mark| mark.has_room = false);
-        }
-        marks
-    }
-
     /// Removes an edge that stops.
     pub(crate) async fn remove_holder(&self, edge: EdgeId) {
         self.permit_requests.unlisted.lock().remove(&edge);
@@ -70,9 +56,7 @@ impl Quotas {
     /// A change that fails is repeated: an edge requests its permit again, or expires.
     async fn change_holders(&self, change: ChangeQuotaHolders) {
         let listed = query::quota_owners(&self.consensus().state());
-        if !self.supports_allowances()
-            || listed.is_ok_and(|listed| change.applied_to(&listed.holders).is_none())
-        {
+        if listed.is_ok_and(|listed| change.applied_to(&listed.holders).is_none()) {
             return;
         }
         let txn = Txn {

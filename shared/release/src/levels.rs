@@ -1,7 +1,7 @@
 //! The feature level of each version.
 
 /// The releases that can run beside this one, oldest first, each with its level.
-const RELEASES: [(u32, &str); 2] = [(7, "0.3.0"), (8, "0.4.0")];
+const RELEASES: [(u32, &str); 2] = [(8, "0.4.0"), (9, "0.5.0")];
 
 /// The level of the oldest release that can run beside this one. A node serves clients only from this level on.
 pub const MINIMUM: u32 = RELEASES[0].0;
@@ -47,10 +47,10 @@ mod tests {
     #[test]
     fn a_version_has_the_level_of_its_release() {
         for (version, level) in [
-            ("0.2.9+b397792f", None),
-            ("0.3.0+7cea6187", Some(7)),
-            ("0.3.12", Some(7)),
-            ("0.4.0", Some(8)),
+            ("0.3.9+7cea6187", None),
+            ("0.4.0+7496abaf", Some(8)),
+            ("0.4.12", Some(8)),
+            ("0.5.0", Some(9)),
             ("0.10.0", Some(SUPPORTED)),
             ("", Some(SUPPORTED)),
         ] {

@@ -16,9 +16,6 @@ pub struct ChangeQuotaHolders {
 }
 
 impl ChangeQuotaHolders {
-    /// The level that introduced holders.
-    pub const SINCE: u32 = 8;
-
     /// Maximum holders of all tenants.
     const HOLDERS_MAX: usize = 4096;
 

@@ -1,6 +1,6 @@
 //! The feature level that each operation needs.
 
-use super::{ChangeQuotaHolders, MarkQuotas, SetHighWaterMarks, dispatch::Op};
+use super::{MarkQuotas, SetHighWaterMarks, dispatch::Op};
 use crate::{
     query,
     reader::StateReader,
@@ -24,31 +24,7 @@ pub(super) struct Addition {
 }
 
 /// An older node would stop at such an operation, or drop such a field and diverge.
-pub(super) const ADDITIONS: &[Addition] = &[
-    of_holders("Op.ChangeQuotaHolders"),
-    of_holders("ChangeQuotaHolders"),
-    of_holders("QuotaHolder"),
-    of_holders("QuotaOwnersRecord.holders"),
-    Addition {
-        name: "QuotaMark.has_room",
-        since: ChangeQuotaHolders::SINCE,
-        is_used_by: |op| match op {
-            Op::MarkQuotas(MarkQuotas { marks, .. })
-            | Op::SetHighWaterMarks(SetHighWaterMarks { marks, .. }) => {
-                marks.iter().any(|mark| mark.has_room)
-            }
-            _ => false,
-        },
-    },
-];
-
-const fn of_holders(name: &'static str) -> Addition {
-    Addition {
-        name,
-        since: ChangeQuotaHolders::SINCE,
-        is_used_by: |op| matches!(op, Op::ChangeQuotaHolders(_)),
-    }
-}
+pub(super) const ADDITIONS: &[Addition] = &[];
 
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {
@@ -62,6 +38,13 @@ pub fn required(op: &Op) -> u32 {
 /// Replicas replay the log entries of every release, so these levels never change.
 fn up_to_minimum(op: &Op) -> u32 {
     match op {
+        Op::ChangeQuotaHolders(_) => 8,
+        Op::MarkQuotas(MarkQuotas { marks, .. })
+        | Op::SetHighWaterMarks(SetHighWaterMarks { marks, .. })
+            if marks.iter().any(|mark| mark.has_room) =>
+        {
+            8
+        }
         Op::PutApplication(op)
             if op.record.original_created_ms.is_some() || op.record.is_archived =>
         {

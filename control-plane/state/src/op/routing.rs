@@ -12,7 +12,7 @@ use crate::{
 /// The kinds of the documents, and of their objects.
 pub(super) const ROUTING_KINDS: [&str; 2] = ["gateway", ROUTE];
 pub(super) const ROUTE: &str = "route";
-/// The kind of the binding of a route, under which feature level 7 has also published the reservation of a deleted route.
+/// The kind of the binding of a route. Log entries can publish a route that has only a binding.
 pub(super) const ROUTE_BINDING: &str = "route-lock";
 
 /// Replaces what edges get of a gateway or a route. It does nothing if neither the document nor a binding exists.

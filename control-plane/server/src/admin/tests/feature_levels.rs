@@ -44,12 +44,9 @@ fn live(cluster: &Cluster, kind: &str, id: &str) -> Value {
     serde_json::from_slice(&query::object(&cluster.state, &hash).unwrap().unwrap()).unwrap()
 }
 
-/// Returns the level that the object states, and whether edges of 0.3.0 reject it.
-fn mark(object: &Value) -> (Option<u64>, bool) {
-    (
-        object["feature_level"].as_u64(),
-        object["deployment_number"].is_string(),
-    )
+/// Returns the level that the object states.
+fn mark(object: &Value) -> Option<u32> {
+    serde_json::from_value(object["feature_level"].clone()).unwrap()
 }
 
 #[test]
@@ -63,7 +60,9 @@ fn a_new_setting_is_saved_only_from_its_level_and_then_marks_its_object() {
     ];
     assert_rejected(
         cluster.draft(ADMIN, &documents[..1]),
-        "flows in the api \\\"new\\\" needs feature level 8, and the cluster has 7",
+        &format!(
+            "flows in the api \\\"new\\\" needs feature level {SUPPORTED}, and the cluster has {MINIMUM}"
+        ),
     );
     for document in documents.chunks(1) {
         assert_rejected(cluster.draft(ADMIN, document), "FEATURE_LEVEL");
@@ -72,16 +71,16 @@ fn a_new_setting_is_saved_only_from_its_level_and_then_marks_its_object() {
 
     cluster.raise_level();
     cluster.deploy(ADMIN, &documents).unwrap();
-    assert_eq!(mark(&live(&cluster, "api", "old")), (None, false));
-    assert_eq!(mark(&live(&cluster, "api", "new")), (Some(8), true));
+    assert_eq!(mark(&live(&cluster, "api", "old")), None);
+    assert_eq!(mark(&live(&cluster, "api", "new")), Some(SUPPORTED));
     assert_eq!(
         mark(&live(&cluster, "organization", "DEFAULT")),
-        (Some(8), true)
+        Some(SUPPORTED)
     );
 }
 
 #[test]
-fn every_edge_can_read_that_a_marked_api_is_stopped() {
+fn an_api_stays_marked_when_it_is_stopped_and_started() {
     let mut cluster = Cluster::new();
     upgrade_nodes(&mut cluster);
     cluster
@@ -100,12 +99,12 @@ fn every_edge_can_read_that_a_marked_api_is_stopped() {
             .complete(&cluster.state, caller, &Txn::default(), &mut write)
             .unwrap();
         cluster.commit(ADMIN, write).unwrap();
-        assert_eq!(mark(&live(&cluster, "api", "a")), (Some(8), started));
+        assert_eq!(mark(&live(&cluster, "api", "a")), Some(SUPPORTED));
     }
 }
 
 #[test]
-fn what_an_older_node_has_stored_stays_editable_and_readable_for_it() {
+fn what_an_older_node_has_stored_stays_editable() {
     let mut cluster = Cluster::at_level(MINIMUM);
     let stored = with(api("a", "/a"), "spec.flows", flows());
     cluster
@@ -117,5 +116,5 @@ fn what_an_older_node_has_stored_stays_editable_and_readable_for_it() {
         .unwrap();
     let object = live(&cluster, "api", "a");
     assert_eq!(object["deployment_number"], 2);
-    assert_eq!(mark(&object), (None, false));
+    assert_eq!(mark(&object), None);
 }
