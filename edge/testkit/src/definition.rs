@@ -6,7 +6,7 @@ use aws_lc_rs::hmac;
 use serde_json::{Value, json};
 use tidegate_model::{
     ApiId, ApiObject, ApplicationId, ConfigSnapshot, Epoch, KeyObject, PlanId, Revision, Secret,
-    SubscriptionId, SubscriptionObject,
+    SharedObjects, SubscriptionId, SubscriptionObject,
 };
 use tidegate_secret::{ApiSecrets, BoundSecret, SecretData, SecretPath};
 
@@ -67,7 +67,6 @@ pub fn object(definition: Value) -> Arc<ApiObject> {
         deployed_ms: 0,
         owner_group: None,
         messaging: None,
-        enforces_tenants: false,
         groups: Default::default(),
     })
 }
@@ -110,7 +109,10 @@ pub fn snapshot(
         root: [0; 32],
         apis,
         subscriptions: subscriptions.into_iter().map(Arc::new).collect(),
-        shared: Default::default(),
+        shared: SharedObjects {
+            property_key: Secret::new(vec![1; 32]),
+            ..SharedObjects::default()
+        },
         api_key_pepper: Secret::new(PEPPER.to_vec()),
     }
 }

@@ -137,7 +137,6 @@ fn start() -> Workers {
         deployed_ms: 0,
         owner_group: None,
         messaging: None,
-        enforces_tenants: false,
         groups: Default::default(),
     };
     let configuration = ConfigSnapshot {

@@ -12,7 +12,8 @@ use tidegate_model::{
     Api, ApiObject, Asset, AssetKind, Kind, Notice, NoticeCode,
     api::{ApiKind, Step},
     asset::ORGANIZATION_ID,
-    edge_requirement,
+    lenient::Lenient as _,
+    outline::DeployedObject,
 };
 use tidegate_policies::identifying_steps;
 use tidegate_state::{
@@ -104,7 +105,7 @@ impl Version {
         };
         let asset = |stored: StoredKind, kind: AssetKind, id: &str| {
             let found = objects.get::<Value>(stored, id);
-            found.map(|found| parse_definition(kind, edge_requirement::definition(&found?)).ok())
+            found.map(|found| parse_definition(kind, DeployedObject::of(&found?).definition).ok())
         };
         let mut groups = BTreeMap::new();
         for (reference, id) in &object.groups {

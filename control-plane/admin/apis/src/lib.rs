@@ -19,6 +19,7 @@ pub mod assets;
 pub mod categories;
 pub mod client_address;
 pub mod conversations;
+pub mod data_migration;
 pub mod deployments;
 pub mod environments;
 pub mod impact;

@@ -1,11 +1,14 @@
 //! Looks up the resources that a request names, their documents and their deployed objects.
 
-use std::collections::BTreeSet;
+use std::{borrow::Cow, collections::BTreeSet};
 
+use bytes::Bytes;
 use memchr::memmem;
 use serde::Deserialize;
 use serde_json::Value;
-use tidegate_model::{ApiObject, AssetKind, Kind, check_name, kind::Storage};
+use tidegate_model::{
+    ApiObject, AssetKind, Kind, check_name, data_migration::current_form, kind::Storage,
+};
 use tidegate_state::{
     ApiId, ApiRecord, ApplicationRecord, Applications, AssetRecord, Collection, DeploymentRecord,
     Documents, EnvironmentId, EnvironmentRecord, PlanId, Resource, ResourceKind, StateReader,
@@ -160,12 +163,19 @@ pub fn deployment(
         .ok_or_else(|| AdminError::not_found("deployment", &format!("{}/{number}", api.name)))
 }
 
+/// Reads the object of a deployment of any kind by hash, in the current form.
+pub fn encoded_object(state: &dyn StateReader, hash: &[u8]) -> Result<Bytes, AdminError> {
+    let stored = query::object(state, &query::hash_of(hash)?)?
+        .ok_or_else(|| AdminError::Internal("a published object is missing".to_owned()))?;
+    Ok(match current_form(&stored) {
+        Cow::Borrowed(_) => stored,
+        Cow::Owned(converted) => converted.into(),
+    })
+}
+
 /// Reads an API object by hash.
 pub fn object(state: &dyn StateReader, hash: &[u8]) -> Result<ApiObject<Value>, AdminError> {
-    let hash = query::hash_of(hash)?;
-    let bytes = query::object(state, &hash)?
-        .ok_or_else(|| AdminError::Internal("a published object is missing".to_owned()))?;
-    serde_json::from_slice(&bytes).map_err(|error| {
+    serde_json::from_slice(&encoded_object(state, hash)?).map_err(|error| {
         AdminError::Internal(format!("a published object does not parse: {error}"))
     })
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use tidegate_control_admin_core::{AdminError, PreparedWrite};
 use tidegate_control_rights::{decode, encode};
 use tidegate_model::gateway::Route;
-use tidegate_state::{Collection as _, DocumentRecord, ResourceKind, key};
+use tidegate_state::{Collection as _, DocumentRecord, Op, ResourceKind, key};
 
 use crate::{
     binding::Binding,
@@ -19,8 +19,8 @@ use crate::{
 };
 
 /// The routes that one write publishes again, and their bytes. No number of routes may make the write of an API too large.
-const ROUTES_PER_WRITE: usize = 200;
-const BYTES_PER_WRITE: usize = 512 * 1024;
+pub(crate) const ROUTES_PER_WRITE: usize = 200;
+pub(crate) const BYTES_PER_WRITE: usize = 512 * 1024;
 
 pub(crate) struct Binder<'a> {
     resolver: Resolver<'a>,
@@ -60,15 +60,13 @@ impl<'a> Binder<'a> {
                 .push((record.id.as_str(), route));
         }
         for routes in by_age.into_values() {
-            self.sequence += 1;
+            let latest = self.next_number();
             for (id, route) in routes {
                 let (mut object, binding) = self.resolver.resolve(route, &self.binding(id)?)?;
                 let before = self.resolver.index.route(id).map(|entry| &*entry.object);
-                object.sequence = number(&object.route, before, self.sequence, cause);
+                object.sequence = number(&object.route, before, latest, cause);
                 self.put(id, &binding, vec![ROUTES.resource_key(environment, id)]);
-                self.write
-                    .ops
-                    .push(publish_op(environment, ROUTES.kind, id, &object).into());
+                self.push(publish_op(environment, ROUTES.kind, id, &object).into());
             }
         }
         Ok(())
@@ -123,21 +121,15 @@ impl<'a> Binder<'a> {
         Ok(())
     }
 
-    /// Deletes as many of the reservations of feature level 7 as fit into one write.
-    pub(crate) fn delete_reservations(&mut self) -> Result<(), AdminError> {
-        for id in self
-            .resolver
-            .index
-            .reservations
-            .iter()
-            .take(ROUTES_PER_WRITE)
-        {
-            self.write
-                .ops
-                .push(ROUTE_LOCKS.delete_op(self.resolver.environment, id));
-            self.keep_former_names(id)?;
-        }
-        Ok(())
+    /// Returns a sequence number that is higher than all of the locked tags.
+    pub(crate) fn next_number(&mut self) -> u64 {
+        self.sequence += 1;
+        self.sequence
+    }
+
+    /// Adds an operation on a locked route.
+    pub(crate) fn push(&mut self, op: Op) {
+        self.write.ops.push(op);
     }
 
     /// Returns the write, which conflicts with any other that changes routes of the same tags.
@@ -149,7 +141,8 @@ impl<'a> Binder<'a> {
         self.write
     }
 
-    fn lock(&mut self, route: &str) -> Result<(), AdminError> {
+    /// Makes the write conflict with any other that changes routes of this route's tag.
+    pub(crate) fn lock(&mut self, route: &str) -> Result<(), AdminError> {
         let (environment, tag) = (self.resolver.environment, tag_of(route));
         self.written.insert(route.to_owned());
         if self.locked.insert(tag.to_owned()) {

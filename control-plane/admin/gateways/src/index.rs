@@ -7,7 +7,7 @@ use std::{
 
 use bytes::Bytes;
 use tidegate_control_admin_core::AdminError;
-use tidegate_model::gateway::{Gateway, Parent, PathMatch, Route, RouteObject, SequenceNumbers};
+use tidegate_model::gateway::{Gateway, Parent, PathMatch, Route, RouteObject};
 use tidegate_state::{
     ApiId, Collection as _, Documents, EnvironmentId, StateReader,
     derived::{DerivedIndex, InvertedIndex, Source},
@@ -32,8 +32,6 @@ pub(crate) struct RoutingIndex {
     pub references: InvertedIndex<Reference>,
     /// The IDs of the routes that have taken their host from each listener.
     pub listeners: InvertedIndex<ListenerHost>,
-    /// The IDs of the objects without a route, which only feature level 7 has published.
-    pub reservations: BTreeSet<String>,
 }
 
 /// The `api` of a rule, and the ID that it has resolved to.
@@ -53,7 +51,6 @@ pub(crate) struct TagIndex {
 
 #[derive(Clone)]
 pub(crate) struct Version {
-    /// 0 if the object has no document.
     pub document_revision: u64,
     pub object_revision: u64,
     pub object_hash: Bytes,
@@ -135,16 +132,7 @@ impl DerivedIndex for RoutingIndex {
                 entry.conflicts.take();
             }
         }
-        let mut version = Version::read(state, environment, ROUTES, id)?;
-        if version
-            .take_if(|version| version.document_revision == 0)
-            .is_some()
-        {
-            self.reservations.insert(id.to_owned());
-        } else {
-            self.reservations.remove(id);
-        }
-        let route = version
+        let route = Version::read(state, environment, ROUTES, id)?
             .map(|version| RouteEntry::read(state, environment, id, version))
             .transpose()?;
         self.references
@@ -212,12 +200,10 @@ impl Version {
         documents: Documents<'_>,
         id: &str,
     ) -> Result<Option<Self>, AdminError> {
-        let Some(live) = query::live(state, environment, documents.kind, id)? else {
-            return Ok(None);
-        };
-        let document = documents.get(state, environment, id)?;
-        Ok(Some(Self {
-            document_revision: document.map_or(0, |stored| stored.revision),
+        let live = query::live(state, environment, documents.kind, id)?;
+        let stored = live.zip(documents.get(state, environment, id)?);
+        Ok(stored.map(|(live, document)| Self {
+            document_revision: document.revision,
             object_revision: live.revision,
             object_hash: live.value.object_hash,
         }))
@@ -246,11 +232,5 @@ impl RouteEntry {
             name: name.clone(),
             id: id.clone(),
         })
-    }
-
-    /// Whether feature level 7 has suspended one of its rules.
-    pub(crate) fn lacks_numbers(&self) -> bool {
-        let mut rules = self.object.sequence.matches.iter();
-        rules.any(|numbers| numbers.contains(&SequenceNumbers::UNNUMBERED))
     }
 }

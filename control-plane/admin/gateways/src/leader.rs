@@ -52,7 +52,7 @@ pub fn update_references(state: &dyn StateReader) -> Result<PreparedWrite, Admin
     )?;
     for environment in &environments {
         let index = RoutingIndex::of(state, environment)?;
-        if index.tags.is_empty() && index.reservations.is_empty() {
+        if index.tags.is_empty() {
             continue;
         }
         let consents = Consents::of(state, environment)?;
@@ -65,10 +65,9 @@ pub fn update_references(state: &dyn StateReader) -> Result<PreparedWrite, Admin
         };
         let mut outdated = resolver.with_outdated_apis(|_| true)?;
         outdated.extend(resolver.with_outdated_listeners());
-        if !outdated.is_empty() || !index.reservations.is_empty() {
+        if !outdated.is_empty() {
             let mut binder = Binder::new(resolver);
             binder.republish(outdated)?;
-            binder.delete_reservations()?;
             return Ok(binder.finish());
         }
     }

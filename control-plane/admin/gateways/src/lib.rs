@@ -17,6 +17,7 @@ mod api_routes;
 mod binder;
 mod binding;
 mod consents;
+mod data_migration;
 mod gateway_summary;
 mod impact;
 mod index;
@@ -41,6 +42,7 @@ mod view;
 
 pub use self::{
     api_routes::{ApiRoutes, RouteAddress},
+    data_migration::migrate_routes,
     impact::RoutingImpact,
     kind::RoutingKind,
     leader::{RouteReferences, update_references},

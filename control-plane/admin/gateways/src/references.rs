@@ -56,10 +56,6 @@ impl<'a> Resolver<'a> {
                 host,
             });
         }
-        // Edges of 0.3.0 would respond 500.
-        for rule in &mut route.rules {
-            rule.suspended = false;
-        }
         for name in route.apis().collect::<BTreeSet<_>>() {
             let api = self.api(name, known.apis.get(name).and_then(Option::as_ref))?;
             if let Some(api) = api.as_ref().filter(|api| self.allows(api, &route)) {
@@ -147,6 +143,6 @@ impl<'a> Resolver<'a> {
 
     fn is_current(self, entry: &RouteEntry, reference: &Reference) -> bool {
         let expected = (reference.id.as_ref()).filter(|api| self.allows(api, &entry.object.route));
-        expected == entry.object.apis.get(&reference.name) && !entry.lacks_numbers()
+        expected == entry.object.apis.get(&reference.name)
     }
 }

@@ -70,7 +70,6 @@ pub(crate) fn number(
     }
     let known: HashMap<_, _> = numbered_matches(before)
         .into_iter()
-        .filter(|old| old.number != SequenceNumbers::UNNUMBERED)
         .map(|old| ((old.condition, old.rule.api.is_some()), old.number))
         .collect();
     for rule in &route.rules {

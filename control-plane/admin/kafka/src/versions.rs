@@ -40,10 +40,9 @@ impl<'a> Versions<'a> {
 
     /// Returns `None` unless it is a Kafka API. A draft among the changes counts as deployed.
     pub(crate) fn version(&mut self, id: &str) -> Result<Option<Version>, AdminError> {
-        let Some(object) = self.objects.get(API, id)?.filter(is_kafka_api) else {
+        let Some(mut object) = self.objects.get(API, id)?.filter(is_kafka_api) else {
             return Ok(None);
         };
-        let mut object = object.without_ignored_tenants();
         if let Some(Change::Draft(document)) = self.objects.changes.get(&(API, id)) {
             object.definition = deployed_part(&parse(document)?);
         }

@@ -10,7 +10,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use tidegate_consensus::{Consensus, ProposeError};
 use tidegate_model::{
-    ApiObject, ObjectKind, edge_requirement,
+    ApiObject, ObjectKind, data_migration, edge_requirement,
     lenient::Lenient as _,
     outline::{DeployedObject, Outline},
 };
@@ -142,7 +142,8 @@ fn of_api(
     let live_plans = Outline::of(live_definition).plans.iter();
     let live_ids: Vec<_> = live_plans.map(|plan| plan.get("id")).collect();
     let stored = object_bytes(state, &deployment.object_hash)?;
-    let mut object: ApiObject<Value> = serde_json::from_slice(&stored)?;
+    let mut object: ApiObject<Value> =
+        serde_json::from_slice(&data_migration::current_form(&stored))?;
     // Edges use a fallback only while the live version is started.
     object.started = true;
     if let Some(Value::Array(plans)) = object.definition.get_mut("plans") {
@@ -167,7 +168,7 @@ fn parse_object<T: DeserializeOwned>(
 fn deployment_number(state: &dyn StateReader, hash: &[u8]) -> Result<u64, FallbackError> {
     #[derive(Deserialize)]
     struct Deployed {
-        #[serde(deserialize_with = "edge_requirement::deployment_number")]
+        #[serde(deserialize_with = "data_migration::deployment_number")]
         deployment_number: u64,
     }
     Ok(parse_object::<Deployed>(state, hash)?.deployment_number)

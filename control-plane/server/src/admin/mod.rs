@@ -1,6 +1,7 @@
 //! Assembles the operator API from the crates in `control-plane/admin`: one list each of its kinds, its write rules, its
 //! services and the tasks of the leader.
 
+pub(crate) mod data_migration;
 mod kinds;
 mod leader_tasks;
 mod parts;

@@ -29,7 +29,7 @@ use tower::Layer as _;
 use super::{
     consensus::{member, members, options, reserve_bytes},
     credentials::{Trust, cluster_id, trust},
-    minimum_level,
+    data_migration, minimum_level,
     services::LiveState,
 };
 use crate::{
@@ -257,6 +257,7 @@ impl Node {
         self.join().await?;
         self.file.mark_joined()?;
         minimum_level::reach(consensus, &live.peers).await?;
+        data_migration::run(consensus).await?;
         dynamic_values::start(consensus.clone(), self.config.egress.clone(), &self.tasks)
             .context("cannot create the client for dynamic value providers")?;
         let keys = PropertyKeys::of(&self.trust.keyring);

@@ -2,6 +2,7 @@
 
 mod consensus;
 mod credentials;
+mod data_migration;
 mod lifecycle;
 mod minimum_level;
 mod portal_sessions;

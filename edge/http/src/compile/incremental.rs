@@ -261,8 +261,6 @@ pub(super) fn digest_of(object: &ApiObject) -> [u8; 32] {
         groups,
         owner_group,
         messaging,
-        // Only Kafka APIs have it.
-        enforces_tenants: _,
     } = object;
     let content = (id, environment, definition.as_str(), groups, owner_group);
     let deployment = (started, deployment_number, deployed_ms, messaging);

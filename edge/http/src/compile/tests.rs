@@ -49,7 +49,6 @@ pub(crate) fn object(definition: Value) -> Arc<ApiObject> {
         deployed_ms: 0,
         owner_group: None,
         messaging: None,
-        enforces_tenants: false,
         groups: Default::default(),
     })
 }

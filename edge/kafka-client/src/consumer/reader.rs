@@ -165,9 +165,9 @@ impl Consumer {
         }
     }
 
-    /// Returns its position as the text of a [`Cursor`](crate::Cursor); empty if it has no partition. Edges before 0.2.0 reject
-    /// a cursor `with_tags`, which is for these topics and not for later ones of the same names.
-    pub fn cursor(&self, with_tags: bool) -> String {
+    /// Returns its position as the text of a [`Cursor`](crate::Cursor); empty if it has no partition. The cursor is
+    /// for these topics, and not for later ones of the same names.
+    pub fn cursor(&self) -> String {
         let (assignment, metadata) = (
             self.handle.shared.assignment.borrow(),
             &self.handle.shared.client.metadata,
@@ -187,15 +187,13 @@ impl Consumer {
             ),
             &metadata.cluster(),
         );
-        if with_tags {
-            let tags = assigned.map(|(partition, tracker)| (partition, tracker.borrow().topic));
-            let _ = write_tags(
-                &mut text,
-                tags.chain(
-                    unassigned.map(|(partition, _)| (partition, metadata.tag(&partition.topic))),
-                ),
-            );
-        }
+        let tags = assigned.map(|(partition, tracker)| (partition, tracker.borrow().topic));
+        let _ = write_tags(
+            &mut text,
+            tags.chain(
+                unassigned.map(|(partition, _)| (partition, metadata.tag(&partition.topic))),
+            ),
+        );
         text
     }
 

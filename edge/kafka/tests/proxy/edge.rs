@@ -79,7 +79,6 @@ fn snapshot(definitions: &[Value], shared: SharedObjects) -> ConfigSnapshot {
             groups: groups.clone(),
             owner_group: None,
             messaging: None,
-            enforces_tenants: false,
             started: true,
             deployment_number: definition["deploymentNumber"].as_u64().unwrap_or(1),
             deployed_ms: 0,

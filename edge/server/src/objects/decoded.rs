@@ -6,8 +6,7 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use tidegate_model::{
     ApiObject, DictionaryObject, ObjectKind, OrganizationObject, PropertiesObject,
-    SharedPolicyGroupObject, SubscriptionObject, edge_requirement,
-    ignored_tenants::remove_ignorable_tenants,
+    SharedPolicyGroupObject, SubscriptionObject, data_migration::current_form, edge_requirement,
 };
 use tidegate_view::Hash;
 
@@ -60,18 +59,16 @@ impl Object {
         fn read<T: DeserializeOwned>(bytes: &[u8]) -> Result<Arc<T>, serde_json::Error> {
             serde_json::from_slice(bytes).map(Arc::new)
         }
-        if matches!(
-            kind,
-            ObjectKind::Api | ObjectKind::SharedPolicyGroup | ObjectKind::Organization
-        ) {
+        fn read_deployment<T: DeserializeOwned>(bytes: &[u8]) -> Result<Arc<T>, serde_json::Error> {
             edge_requirement::check(bytes)?;
+            read(&current_form(bytes))
         }
         match kind {
-            ObjectKind::Api => read(bytes).map(|object| Self::Api(Api::new(object))),
+            ObjectKind::Api => read_deployment(bytes).map(|object| Self::Api(Api::new(object))),
             ObjectKind::Subscription => read(bytes).map(Self::Subscription),
-            ObjectKind::SharedPolicyGroup => read(bytes).map(Self::SharedPolicyGroup),
+            ObjectKind::SharedPolicyGroup => read_deployment(bytes).map(Self::SharedPolicyGroup),
             ObjectKind::Dictionary => read(bytes).map(Self::Dictionary),
-            ObjectKind::Organization => read(bytes).map(Self::Organization),
+            ObjectKind::Organization => read_deployment(bytes).map(Self::Organization),
             ObjectKind::Properties => read(bytes).map(Self::Properties),
         }
     }
@@ -91,12 +88,8 @@ impl Object {
 }
 
 impl Api {
-    fn new(mut object: Arc<ApiObject>) -> Self {
-        let mut definition = object.definition.parse();
-        // Here, so that secrets, key stores and routes all agree.
-        if !object.enforces_tenants && remove_ignorable_tenants(&mut definition) {
-            Arc::make_mut(&mut object).definition = definition.clone().into();
-        }
+    fn new(object: Arc<ApiObject>) -> Self {
+        let definition = object.definition.parse();
         let name = definition.get("name").and_then(serde_json::Value::as_str);
         let info = ApiInfo {
             id: object.id.to_string(),
@@ -107,36 +100,6 @@ impl Api {
         Self {
             info: Arc::new(info),
             object,
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn the_only_kafka_endpoint_of_an_older_deployment_is_for_all_tenants() {
-        for (kind, count, is_enforced, has_tenants) in [
-            ("native-kafka", 1, false, false),
-            ("native-kafka", 1, true, true),
-            ("native-kafka", 2, false, true),
-            ("http-proxy", 1, false, true),
-        ] {
-            let endpoints = vec![json!({"type": kind, "tenants": ["europe"]}); count];
-            let object = json!({
-                "id": "a", "environment": "DEFAULT", "started": true, "deployment_number": 1, "deployed_ms": 0,
-                "enforces_tenants": is_enforced, "definition": {"endpointGroups": [{"endpoints": endpoints}]},
-            });
-            let decoded =
-                Decoded::from_bytes(ObjectKind::Api, object.to_string().as_bytes()).unwrap();
-            assert_eq!(
-                decoded.api().unwrap().definition.mentions("europe"),
-                has_tenants,
-                "{object}"
-            );
         }
     }
 }

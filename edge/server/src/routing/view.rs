@@ -9,7 +9,10 @@ use std::{
 use bytes::Bytes;
 use tidegate_edge_core::data_plane::{EncodedRoute, RoutingConfig};
 use tidegate_edge_transport::server::{DynamicPorts, PortSockets};
-use tidegate_model::gateway::{GATEWAY_KIND, ROUTE_KIND, RouteObject, Rule};
+use tidegate_model::{
+    data_migration::current_route,
+    gateway::{GATEWAY_KIND, ROUTE_KIND, RouteObject, Rule},
+};
 use tidegate_sync::edge::{AlarmCode, ObjectRejection};
 use tidegate_view::{TreeChange, VerifiedView, ViewTree, diff, object_hash};
 
@@ -67,6 +70,11 @@ impl ViewRouting {
                     .any(|object| object.matches(&leaf))
             });
             let mut object = view.get(kind, &id).cloned();
+            if kind == ROUTE_KIND
+                && let Some(converted) = object.as_deref().and_then(current_route)
+            {
+                object = serde_json::to_vec(&converted).ok().map(Bytes::from);
+            }
             if is_quarantined {
                 self.rejected
                     .insert((kind, Arc::clone(&id)), vec![quarantined(kind, &id)]);

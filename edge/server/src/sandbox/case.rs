@@ -176,7 +176,6 @@ impl Sandbox {
                 groups: references.collect(),
                 owner_group: None,
                 messaging: None,
-                enforces_tenants: false,
             }),
             subscriptions: Vec::from_iter(credential.subscription.clone()),
             secrets,

@@ -101,7 +101,6 @@ fn object(definition: Value) -> Arc<ApiObject> {
         definition: definition.into(),
         owner_group: None,
         messaging: None,
-        enforces_tenants: false,
         groups: Default::default(),
         started: true,
         deployment_number: 1,

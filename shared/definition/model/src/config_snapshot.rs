@@ -11,7 +11,7 @@ use tidegate_secret::ApiSecrets;
 
 use crate::{
     ApiId, ApplicationId, DefinitionText, Epoch, PlanId, Revision, Secret, SubscriptionId,
-    api::GroupScope, edge_requirement::EncodedOrganization, webhook::WebhookObject,
+    api::GroupScope, webhook::WebhookObject,
 };
 
 /// Rejection code of an object whose secret is missing, denied or empty. The edge retries by itself.
@@ -98,6 +98,8 @@ impl FromStr for ObjectKind {
 /// A deployed API. Edges hold thousands and keep their definitions as text; the control plane
 /// handles one at a time, as a [`Value`].
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+// `data_migration` wraps the derived functions.
+#[serde(remote = "Self")]
 pub struct ApiObject<Definition = DefinitionText> {
     /// Identifier of the API.
     pub id: ApiId,
@@ -109,7 +111,7 @@ pub struct ApiObject<Definition = DefinitionText> {
     /// False for an API that is deployed but stopped.
     pub started: bool,
     /// Number of the deployment.
-    #[serde(deserialize_with = "crate::edge_requirement::deployment_number")]
+    #[serde(deserialize_with = "crate::data_migration::deployment_number")]
     pub deployment_number: u64,
     /// When it was deployed, Unix milliseconds.
     pub deployed_ms: u64,
@@ -119,12 +121,9 @@ pub struct ApiObject<Definition = DefinitionText> {
     /// The group of users that was its primary owner when it was deployed. Access rules of secrets can name it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner_group: Option<String>,
-    /// Present for a message API, unless 0.1.0 deployed it. It also decides how edges write cursors and declare queues.
+    /// Present for a message API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub messaging: Option<Messaging>,
-    /// Whether the `tenants` of a Kafka API's only endpoint count. It is set only if there are any, and never by 0.2.0.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub enforces_tenants: bool,
 }
 
 /// What a message API keeps from one deployment to the next.
@@ -142,7 +141,7 @@ pub struct SharedPolicyGroupObject {
     /// Its canonical document.
     pub definition: Value,
     /// Number of the deployment.
-    #[serde(deserialize_with = "crate::edge_requirement::deployment_number")]
+    #[serde(deserialize_with = "crate::data_migration::deployment_number")]
     pub deployment_number: u64,
 }
 
@@ -170,24 +169,14 @@ impl fmt::Debug for DictionaryObject {
 
 /// The deployed flows of the organisation.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(from = "EncodedOrganization")]
 pub struct OrganizationObject {
     /// Identifier of the organisation.
     pub id: String,
     /// Its canonical document.
     pub definition: Value,
     /// Number of the deployment.
+    #[serde(deserialize_with = "crate::data_migration::deployment_number")]
     pub deployment_number: u64,
-}
-
-impl From<EncodedOrganization> for OrganizationObject {
-    fn from(encoded: EncodedOrganization) -> Self {
-        Self {
-            id: encoded.id,
-            definition: encoded.actual_definition.unwrap_or(encoded.definition),
-            deployment_number: encoded.deployment_number,
-        }
-    }
 }
 
 /// Dynamic properties of an API, fetched since its deployment.
@@ -296,7 +285,7 @@ pub struct SharedObjects {
     pub organization: Option<Arc<OrganizationObject>>,
     /// Key under which encrypted properties are sealed; empty if there is none.
     pub property_key: Secret<Vec<u8>>,
-    /// The session key that the view's manifest asks for; 0 is that of 0.2.0.
+    /// The session key that the view's manifest asks for.
     pub session_key_version: u32,
     /// The successors of `property_key` and of the pepper of API keys.
     pub rotated_keys: crate::RotatedKeys,

@@ -52,7 +52,6 @@ lenient_structs! {
     pub struct DeployedObject<'a> {
         pub definition: &'a Value = "definition",
         pub started: Option<bool> = "started",
-        pub enforces_tenants: Option<bool> = "enforces_tenants",
         pub groups: &'a Value = "groups",
     }
 

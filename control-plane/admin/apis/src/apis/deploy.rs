@@ -9,8 +9,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_model::{
     ApiId, ApiObject, ErrorCode, Violation, api::Api, asset::DynamicValueSource,
-    deployed_part::map_to_draft, ignored_tenants::has_ignorable_tenants,
-    validate::operator_templates,
+    deployed_part::map_to_draft, validate::operator_templates,
 };
 use tidegate_proto::admin::v1::DeployApiRequest;
 use tidegate_state::{
@@ -23,7 +22,7 @@ use super::definition::deployed_part;
 use crate::{
     assets::{Groups, References},
     deployments,
-    deployments::{StrategyChoice, object_bytes},
+    deployments::{StrategyChoice, object_bytes, restricted_definition, without_known},
 };
 
 /// Prepares the deployment of the stored draft. The response data is the API ID.
@@ -171,6 +170,18 @@ pub fn deployment(
     number: u64,
     annotation: &DeploymentAnnotation,
 ) -> Result<Result<Deploy, Vec<Violation>>, AdminError> {
+    deployment_of(groups, record, document, number, annotation, None)
+}
+
+/// As [`deployment`]. A rollback passes the definition that it has `restored`, whose blockers do not count.
+pub(super) fn deployment_of(
+    groups: Groups<'_>,
+    record: &ApiRecord,
+    document: &Value,
+    number: u64,
+    annotation: &DeploymentAnnotation,
+    restored: Option<Value>,
+) -> Result<Result<Deploy, Vec<Violation>>, AdminError> {
     let definition = deployed_part(document);
     let reject = |reasons| Ok(Err(map_to_draft(document, reasons)));
     // An unresolved template may hide a value that is needed to parse the definition.
@@ -183,6 +194,22 @@ pub fn deployment(
         Err(violations) => return reject(violations),
     };
     let mut reasons = tidegate_check::undeployable(&definition, &api);
+    if !reasons.is_empty() {
+        let earlier = match restored {
+            None => {
+                restricted_definition(groups.state, groups.environment, &record.id, &definition)?
+            }
+            restored => restored,
+        };
+        if let Some(earlier) = earlier
+            && let Ok(earlier_api) = Api::from_canonical(&earlier)
+        {
+            reasons = without_known(
+                reasons,
+                tidegate_check::undeployable(&earlier, &earlier_api),
+            );
+        }
+    }
     let references = match groups.of_deployment(&api)? {
         Ok(references) => references,
         Err(missing) => {
@@ -200,7 +227,6 @@ pub fn deployment(
     let object = ApiObject {
         id,
         environment: environment.to_string(),
-        enforces_tenants: has_ignorable_tenants(&definition),
         definition,
         started: record.started,
         deployment_number: number,

@@ -50,5 +50,5 @@ pub fn is_message_api(object: &ApiObject<Value>) -> bool {
 pub fn group_scope(object: &ApiObject<Value>) -> GroupScope {
     object
         .messaging
-        .map_or(GroupScope::Client, |messaging| messaging.group_scope)
+        .map_or(GroupScope::Api, |messaging| messaging.group_scope)
 }

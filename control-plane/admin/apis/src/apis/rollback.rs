@@ -9,7 +9,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_distribution::rollouts::{Change, Rollout, Status};
 use tidegate_control_rights::Principal;
-use tidegate_model::{ApiObject, ErrorCode, Notice, NoticeCode};
+use tidegate_model::{ErrorCode, Notice, NoticeCode};
 use tidegate_state::{
     ApiRecord, DeploymentRecord, EnvironmentId, PlanId, RolloutSubject, StateReader,
     SubscriptionRecord, op::Deploy, query,
@@ -18,12 +18,11 @@ use tidegate_state::{
 use super::{
     closed_plans,
     definition::restored,
-    deploy::{deployment, groups, undeployable},
+    deploy::{deployment_of, groups, undeployable},
     draft,
     draft::CheckedDraft,
     draft_losses,
 };
-use crate::deployments::object_bytes;
 
 /// Page size when looking for open subscriptions.
 const SUBSCRIPTIONS_PAGE: usize = 500;
@@ -93,28 +92,28 @@ fn redeploy(
     let RestoredDraft {
         mut write,
         checked,
+        definition,
         next_number,
         losses,
     } = restored_draft(state, principal, environment, api, number)?;
     let groups = groups(state, environment);
     let (record, document) = (&checked.record, &checked.document);
-    let mut deploy =
-        deployment(groups, record, document, next_number, annotation)?.map_err(|found| {
-            // The old deployment was valid: a plan that stays closed may be why it no longer is.
-            let closed = checked
-                .notices
-                .iter()
-                .find(|one| one.code == NoticeCode::PlanStaysClosed);
-            undeployable(found).at(closed.map_or("", |notice| &notice.message))
-        })?;
-    // The tenants that lost the API to its next deployment get it back.
-    let old = lookup::deployment(state, environment, record, number)?;
-    if lookup::object(state, &old.object_hash)?.ignores_tenants() {
-        let mut object: ApiObject<Value> = serde_json::from_slice(&deploy.object)
-            .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
-        object.enforces_tenants = false;
-        deploy.object = object_bytes(&object)?;
-    }
+    let deploy = deployment_of(
+        groups,
+        record,
+        document,
+        next_number,
+        annotation,
+        Some(definition),
+    )?
+    .map_err(|found| {
+        // The old deployment was valid: a plan that stays closed may be why it no longer is.
+        let closed = checked
+            .notices
+            .iter()
+            .find(|one| one.code == NoticeCode::PlanStaysClosed);
+        undeployable(found).at(closed.map_or("", |notice| &notice.message))
+    })?;
     write.ops.push(
         Deploy {
             rollback_of: number,
@@ -152,6 +151,8 @@ pub(super) fn notices(
 struct RestoredDraft {
     write: PreparedWrite,
     checked: CheckedDraft,
+    /// The definition of that deployment.
+    definition: Value,
     /// Number of the API's next deployment.
     next_number: u64,
     losses: Vec<Notice>,
@@ -207,9 +208,14 @@ fn restored_draft(
     };
     draft::put(&mut write, environment, &checked, stored.revision);
     Ok(RestoredDraft {
-        losses: draft_losses::notices(&newest.unwrap_or(old).definition, &draft, &checked.document),
+        losses: draft_losses::notices(
+            &newest.as_ref().unwrap_or(&old).definition,
+            &draft,
+            &checked.document,
+        ),
         write,
         checked,
+        definition: old.definition,
         next_number: stored.value.deployed_number + 1,
     })
 }

@@ -14,7 +14,8 @@ use tidegate_model::{
     Asset, AssetKind, DictionaryObject, ErrorCode, OrganizationObject, SharedPolicyGroupObject,
     Violation,
     asset::{Dictionary, DictionarySource, DynamicValueSource},
-    edge_requirement,
+    lenient::Lenient as _,
+    outline::DeployedObject,
 };
 use tidegate_proto::admin::v1::DeployAssetRequest;
 use tidegate_state::{
@@ -46,13 +47,35 @@ pub(super) fn deploy_draft(
     require_revision(&mut write, environment, Assets(kind), stored);
     let document = document_of(record)?;
     let asset = parse_definition(kind, &document)?;
-    let violations = tidegate_check::undeployable_asset(&document, &asset);
+    let violations = blockers(state, environment, &record.id, &asset, &document)?;
     if !violations.is_empty() {
         return Err(undeployable(kind, violations));
     }
     let op = deployment(state, environment, record, &asset, &document, annotation)?;
     write.ops.extend(stage(state, op, request.force, strategy)?);
     Ok(write)
+}
+
+/// Lists what prevents the deployment of an asset. One that only replaces credentials may keep the blockers that run.
+pub(super) fn blockers(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    id: &str,
+    asset: &Asset,
+    document: &Value,
+) -> Result<Vec<Violation>, AdminError> {
+    let blockers = tidegate_check::undeployable_asset(document, asset);
+    let kind = asset.kind();
+    let subject = RolloutSubject::new(stored_kind(kind), id);
+    if !blockers.is_empty()
+        && let Some(object) = newest_object(state, environment, &subject)?
+        && let running = DeployedObject::of(&object).definition
+        && deployments::only_restricts(kind.kind(), running, &deployed_part(document))
+    {
+        let known = tidegate_check::undeployable_asset(running, &parse_definition(kind, running)?);
+        return Ok(deployments::without_known(blockers, known));
+    }
+    Ok(blockers)
 }
 
 /// Returns the operations of a deployment, unless it would bypass or undo what the gates of a rollout decide.
@@ -161,7 +184,7 @@ pub(super) fn is_live(
             }
         });
     }
-    Ok(*edge_requirement::definition(&live) == deployed_part(document))
+    Ok(*DeployedObject::of(&live).definition == deployed_part(document))
 }
 
 /// Returns the most recently deployed draft.

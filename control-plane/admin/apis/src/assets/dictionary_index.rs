@@ -13,6 +13,7 @@ use tidegate_model::{
     access::{Action, Permission},
     lenient::Lenient as _,
     lenient_structs,
+    outline::DeployedObject,
 };
 use tidegate_state::{
     ApiId, AssetKind, Collection as _, EnvironmentId, RolloutSubject, StateReader,
@@ -182,7 +183,7 @@ impl DerivedIndex for Readers {
                         .map(|path| (path, kind)),
                 );
                 keys.extend(
-                    dictionary_reads(tidegate_model::edge_requirement::definition(&object))
+                    dictionary_reads(DeployedObject::of(&object).definition)
                         .into_keys()
                         .map(|read| (read, kind)),
                 );

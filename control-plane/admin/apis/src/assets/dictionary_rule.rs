@@ -6,7 +6,10 @@ use tidegate_check::dictionary_reads;
 use tidegate_control_admin_core::{
     AdminError, CheckRule, PendingWrite, asset_kinds::asset_kind, write::Notices,
 };
-use tidegate_model::{Asset, Kind, Notice, NoticeCode, asset::DictionarySource};
+use tidegate_model::{
+    Asset, Kind, Notice, NoticeCode, asset::DictionarySource, lenient::Lenient as _,
+    outline::DeployedObject,
+};
 use tidegate_state::{AssetKind, EnvironmentId, Op, derived::DerivedIndex as _};
 
 use super::{
@@ -157,9 +160,9 @@ fn missing(
     let reads = match change {
         Change::Removal | Change::Draft([]) => BTreeMap::new(),
         Change::Draft(document) => dictionary_reads(&parse(document)?),
-        Change::Deployment { object, .. } => dictionary_reads(
-            tidegate_model::edge_requirement::definition(&parse(object)?),
-        ),
+        Change::Deployment { object, .. } => {
+            dictionary_reads(DeployedObject::of(&parse(object)?).definition)
+        }
     };
     let missing = reads
         .into_iter()

@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
     AdminError, CheckRule, PendingWrite, definition::plans_of, write::Notices,
 };
 use tidegate_control_rights::Target;
-use tidegate_model::{ErrorCode, edge_requirement};
+use tidegate_model::{ErrorCode, lenient::Lenient as _, outline::DeployedObject};
 use tidegate_state::{
     ApiId, AssetKind, EnvironmentId, Op, RolloutSubject, derived::DerivedIndex as _,
 };
@@ -83,7 +83,7 @@ fn objects_after(
 }
 
 fn loaded_reads(object: &Value) -> Vec<DictionaryRead> {
-    let definition = edge_requirement::definition(object);
+    let definition = DeployedObject::of(object).definition;
     let owners = plans_of(definition).iter().chain([definition]);
     let fields = owners.flat_map(|owner| LOADED_FIELDS.map(|name| owner.get(name)));
     fields

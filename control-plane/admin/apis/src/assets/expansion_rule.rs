@@ -8,7 +8,6 @@ use tidegate_control_rights::{Membership, Target};
 use tidegate_model::{
     Api, Asset, AssetKind, Kind, Notice, NoticeCode, Violation,
     access::{Action, Permission},
-    edge_requirement,
     lenient::Lenient as _,
     outline::DeployedObject,
 };
@@ -18,9 +17,10 @@ use tidegate_state::{
 
 use super::{
     deploy::undeployable,
-    expansion::{DeployedApi, Profiles, without_known},
+    expansion::{DeployedApi, Profiles},
     stored::{parse, parse_definition},
 };
+use crate::deployments::without_known;
 
 /// Rejects a group whose steps cannot work in an API of the caller's team. Another team's API only causes a warning, so
 /// that it cannot hold up the group. A draft only gets warnings.
@@ -52,7 +52,7 @@ impl CheckRule for ExpandedApis {
                 if is_draft {
                     &document
                 } else {
-                    edge_requirement::definition(&document)
+                    DeployedObject::of(&document).definition
                 },
             )?;
             let mut impact = Impact {

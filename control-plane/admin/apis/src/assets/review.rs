@@ -1,11 +1,12 @@
-//! Finds the deployed steps that may admit more than their authors expect, and the definitions that `doctor` has advice for.
+//! Finds the deployed steps that may admit more than their authors expect, the definitions that cannot be deployed again, and
+//! those that `doctor` has advice for.
 
 use serde_json::Value;
-use tidegate_check::{SharedFlows, check_expanded};
+use tidegate_check::{SharedFlows, check_expanded, undeployable, undeployable_asset};
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::{
-    Asset, AssetKind, FindingCode, Kind, Notice, NoticeCode, asset::ORGANIZATION_ID,
-    edge_requirement,
+    Asset, AssetKind, FindingCode, Kind, Notice, NoticeCode, Violation, asset::ORGANIZATION_ID,
+    lenient::Lenient as _, outline::DeployedObject,
 };
 use tidegate_policies::check_alone;
 use tidegate_state::{
@@ -43,6 +44,19 @@ pub fn steps_to_review(
     Ok(steps)
 }
 
+/// Describes each deployed API, group in use and organisation that cannot be deployed again, by its name and its first blocker's path.
+pub fn undeployable_definitions(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<String>, AdminError> {
+    let apis = ApiSteps::of(state, environment)?;
+    let mut found: Vec<_> = apis.blockers.by_key().keys().cloned().collect();
+    for asset in assets_in_use(state, environment)? {
+        found.extend(describe_first(&asset.owner, &asset.blockers));
+    }
+    Ok(found)
+}
+
 /// Returns the advice for the deployed APIs, their groups and the organisation, each with the name of its subject.
 pub fn unsafe_definitions(
     state: &dyn StateReader,
@@ -57,7 +71,7 @@ pub fn unsafe_definitions(
     for asset in assets_in_use(state, environment)? {
         let codes = advice(
             asset.kind,
-            edge_requirement::definition(&asset.object),
+            DeployedObject::of(&asset.object).definition,
             &asset.notices,
         );
         found.extend(codes.into_iter().map(|code| (code, asset.owner.clone())));
@@ -65,12 +79,13 @@ pub fn unsafe_definitions(
     Ok(found)
 }
 
-/// A deployed group or organisation, with its warnings.
+/// A deployed group or organisation, with its warnings and blockers.
 struct CheckedAsset {
     kind: Kind,
     owner: String,
     object: Value,
     notices: Vec<Notice>,
+    blockers: Vec<Violation>,
 }
 
 fn assets_in_use(
@@ -85,7 +100,7 @@ fn assets_in_use(
         .map(|id| (AssetKind::SharedPolicyGroup, id.as_str()));
     for (kind, id) in groups.chain([(AssetKind::Organization, ORGANIZATION_ID)]) {
         if let Some(object) = live_object(state, environment, kind, id)? {
-            let asset = parse_definition(kind, edge_requirement::definition(&object))?;
+            let asset = parse_definition(kind, DeployedObject::of(&object).definition)?;
             let owner = match &asset {
                 Asset::SharedPolicyGroup(group) => format!("{kind}/{}", group.name),
                 Asset::Organization(_) | Asset::Dictionary(_) => kind.to_string(),
@@ -93,6 +108,7 @@ fn assets_in_use(
             assets.push(CheckedAsset {
                 kind: kind.kind(),
                 owner,
+                blockers: undeployable_asset(DeployedObject::of(&object).definition, &asset),
                 object,
                 notices: check_alone(&asset),
             });
@@ -108,10 +124,17 @@ fn describe(owner: &str, notices: &[Notice]) -> Vec<String> {
         .collect()
 }
 
-/// The descriptions of the APIs' own steps, and the advice for each API with its name.
+fn describe_first(owner: &str, blockers: &[Violation]) -> Option<String> {
+    blockers
+        .first()
+        .map(|blocker| format!("{owner} {}", blocker.path))
+}
+
+/// The descriptions of the APIs' own steps and blockers, and the advice for each API with its name.
 #[derive(Clone, Default)]
 struct ApiSteps {
     steps: InvertedIndex<String>,
+    blockers: InvertedIndex<String>,
     advice: InvertedIndex<(FindingCode, String)>,
 }
 
@@ -129,14 +152,18 @@ impl DerivedIndex<ApiId> for ApiSteps {
         environment: &EnvironmentId,
         id: &ApiId,
     ) -> Result<(), AdminError> {
-        let (mut steps, mut advised) = (Vec::new(), Vec::new());
+        let mut steps = Vec::new();
+        let mut advised = Vec::new();
+        let mut blocker = None;
         if let Some((api, object)) = newest(state, environment, id)? {
             let checked = check_expanded(&api, SharedFlows::NONE);
             steps = describe(&api.name, &checked.own.notices);
+            blocker = describe_first(&api.name, &undeployable(&object.definition, &api));
             let codes = advice(Kind::Api, &object.definition, &checked.own.notices);
             advised.extend(codes.into_iter().map(|code| (code, api.name.clone())));
         }
         self.steps.set(id, steps);
+        self.blockers.set(id, blocker);
         self.advice.set(id, advised);
         Ok(())
     }

@@ -2,9 +2,10 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use tidegate_control_admin_core::AdminError;
+use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_model::{
-    Asset as AssetDefinition, AssetKind, asset::SharedPolicyGroup, edge_requirement,
+    Asset as AssetDefinition, AssetKind, asset::SharedPolicyGroup, lenient::Lenient as _,
+    outline::DeployedObject,
 };
 use tidegate_state::{AssetRecord, EnvironmentId, RolloutSubject, StateReader, query};
 
@@ -22,7 +23,7 @@ pub(super) fn deployed_asset(
     id: &str,
 ) -> Result<Option<AssetDefinition>, AdminError> {
     live_object(state, environment, kind, id)?
-        .map(|object| parse_definition(kind, edge_requirement::definition(&object)))
+        .map(|object| parse_definition(kind, DeployedObject::of(&object).definition))
         .transpose()
 }
 
@@ -82,9 +83,7 @@ pub(super) fn running_hashes(
 
 /// Reads a published object by hash.
 pub(super) fn object(state: &dyn StateReader, hash: &[u8]) -> Result<Value, AdminError> {
-    let bytes = query::object(state, &query::hash_of(hash)?)?
-        .ok_or_else(|| AdminError::Internal("a published object is missing".to_owned()))?;
-    serde_json::from_slice(&bytes).map_err(|error| {
+    serde_json::from_slice(&lookup::encoded_object(state, hash)?).map_err(|error| {
         AdminError::Internal(format!("a published object does not parse: {error}"))
     })
 }

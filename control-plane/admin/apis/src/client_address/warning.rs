@@ -1,11 +1,9 @@
 //! The deployment warnings about a client address that can be spoofed, or cannot be located.
 
 use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, render};
+use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, lookup, render};
 use tidegate_control_distribution::edges::EdgeDirectory;
-use tidegate_model::{
-    AssetKind, NoticeCode, edge_requirement, lenient::Lenient as _, outline::DeployedObject,
-};
+use tidegate_model::{AssetKind, NoticeCode, lenient::Lenient as _, outline::DeployedObject};
 use tidegate_proto::{
     admin::v1::{ApplyResult, Notice},
     raft::v1::PeerEdge,
@@ -96,11 +94,10 @@ impl Profile {
         let Some(live) = candidate.or(query::live(state, environment, kind, id)?) else {
             return Ok(None);
         };
-        let object = query::object(state, &query::hash_of(&live.value.object_hash)?)?;
-        let object = object.and_then(|bytes| serde_json::from_slice::<Value>(&bytes).ok());
-        let object = object.unwrap_or_default();
-        let definition = edge_requirement::definition(&object);
+        let object = lookup::encoded_object(state, &live.value.object_hash)?;
+        let object: Value = serde_json::from_slice(&object).unwrap_or_default();
         let deployed = DeployedObject::of(&object);
+        let definition = deployed.definition;
         if !scan::is_http(definition) || deployed.started == Some(false) {
             return Ok(None);
         }

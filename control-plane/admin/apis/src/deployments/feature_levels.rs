@@ -9,7 +9,10 @@ use tidegate_control_admin_core::{
     AdminError, ChangeRule, CheckRule, PendingWrite, asset_kinds::asset_kind,
     document_text::to_bytes, write::Notices,
 };
-use tidegate_model::{ErrorCode, Kind, edge_requirement, manifests, release};
+use tidegate_model::{
+    ErrorCode, Kind, edge_requirement, lenient::Lenient as _, manifests, outline::DeployedObject,
+    release,
+};
 use tidegate_state::{Collection as _, Documents, Op, StateReader, op, query};
 
 /// As a change, it states in each deployed object which level it needs. As a check, it rejects what the cluster's level lacks.
@@ -107,8 +110,8 @@ impl FeatureLevels {
         }
         let mut object: Value = serde_json::from_slice(encoded)
             .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
-        let found = (self.requirements)(kind, edge_requirement::definition(&object));
-        // Older nodes could not read the mark of a higher level.
+        let found = (self.requirements)(kind, DeployedObject::of(&object).definition);
+        // A node of the previous release can have stored a setting above the cluster's level, as an unknown field.
         let levels = found.iter().map(|needed| needed.level.min(level));
         if let Some(needed) = levels.max() {
             edge_requirement::mark(&mut object, needed);

@@ -2,8 +2,8 @@
 //! file.
 
 use serde_json::Value;
-use tidegate_control_admin_core::AdminError;
-use tidegate_model::{ErrorCode, edge_requirement};
+use tidegate_control_admin_core::{AdminError, lookup};
+use tidegate_model::{ErrorCode, lenient::Lenient as _, outline::DeployedObject};
 use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, query};
 
 use super::subject::Named;
@@ -36,8 +36,8 @@ pub fn require_not_withdrawn(
     // The deployment that follows a withdrawn one records its rollback.
     let mut next_author = "";
     for record in &history {
-        let earlier = query::object(state, &query::hash_of(&record.object_hash)?)?;
-        if content(&earlier.unwrap_or_default())? != new {
+        let earlier = lookup::encoded_object(state, &record.object_hash)?;
+        if content(&earlier)? != new {
             next_author = &record.author;
         } else if next_author == ACTOR && !record.withdrawn_reason.is_empty() {
             let message = format!(
@@ -61,7 +61,7 @@ pub fn require_not_withdrawn(
 fn content(object: &[u8]) -> Result<Value, AdminError> {
     let object: Value = serde_json::from_slice(object)
         .map_err(|error| AdminError::Internal(format!("a deployed object: {error}")))?;
-    Ok(match edge_requirement::definition(&object) {
+    Ok(match DeployedObject::of(&object).definition {
         Value::Null => object,
         definition => definition.clone(),
     })

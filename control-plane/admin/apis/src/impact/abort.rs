@@ -1,6 +1,6 @@
 //! Describes the abort of a rollout as a deployment of its old version.
 
-use tidegate_control_admin_core::AdminError;
+use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_state::{
     ApiId, EnvironmentId, Op, RolloutSubject, StateReader,
     op::{Deploy, DeployAsset},
@@ -17,9 +17,9 @@ pub(crate) fn return_to_old_version(
     let Some(old) = query::live(state, environment, subject.kind(), &subject.id)? else {
         return Ok(None);
     };
-    let object = query::object(state, &query::hash_of(&old.value.object_hash)?)?;
+    let object = lookup::encoded_object(state, &old.value.object_hash)?;
     let environment = environment.clone();
-    Ok(object.map(|object| match subject.asset {
+    Ok(Some(match subject.asset {
         None => Op::from(Deploy {
             environment,
             api_id: ApiId::unchecked(&subject.id),

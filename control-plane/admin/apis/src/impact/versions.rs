@@ -12,7 +12,8 @@ use tidegate_impact::Running;
 use tidegate_model::{
     Api, ApiObject, Asset, AssetKind,
     asset::{ORGANIZATION_ID, Organization, SharedPolicyGroup},
-    edge_requirement,
+    lenient::Lenient as _,
+    outline::DeployedObject,
 };
 use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, derived::DerivedIndex as _};
 
@@ -139,7 +140,7 @@ impl<'a> SharedAssets<'a> {
                 &RolloutSubject::new(stored_kind(kind), id),
             )?,
         };
-        Ok(object.map(|object| edge_requirement::definition(&object).clone()))
+        Ok(object.map(|object| DeployedObject::of(&object).definition.clone()))
     }
 }
 
@@ -156,7 +157,6 @@ impl Definition {
 
 impl From<ApiObject<Value>> for Definition {
     fn from(object: ApiObject<Value>) -> Self {
-        let object = object.without_ignored_tenants();
         Self {
             document: object.definition,
             groups: object.groups.values().cloned().collect(),

@@ -61,18 +61,3 @@ pub fn version(
     }
     Ok(Some((format!("{:x}", live.value.object_hash), author)))
 }
-
-/// Returns whether a group was last stored and deployed before `time_ms`. It stands in for the versions that a review of
-/// feature level 5 has not recorded.
-pub fn is_unchanged_since(
-    state: &dyn StateReader,
-    environment: &EnvironmentId,
-    id: &str,
-    time_ms: u64,
-) -> Result<bool, AdminError> {
-    let kind = AssetKind::SharedPolicyGroup;
-    let stored =
-        kind.get(state, environment, id)?
-            .zip(query::live(state, environment, kind.name(), id)?);
-    Ok(stored.is_some_and(|(draft, live)| draft.updated_ms.max(live.updated_ms) < time_ms))
-}

@@ -6,6 +6,6 @@ mod record;
 
 pub(crate) use self::{filter::ReviewFilter, record::state_name};
 pub use self::{
-    groups::{is_unchanged_since, of_draft, version},
+    groups::{of_draft, version},
     record::{REVIEWS, Review, State, require_reviewer},
 };

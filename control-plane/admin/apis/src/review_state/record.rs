@@ -90,11 +90,7 @@ impl Review {
         api: &Resource<ApiRecord>,
     ) -> Result<(), AdminError> {
         for (id, hash) in groups::of_draft(state, environment, &api.value)? {
-            let is_covered = if self.groups.is_empty() {
-                groups::is_unchanged_since(state, environment, &id, self.time_ms)?
-            } else {
-                self.groups.get(&id) == Some(&hash)
-            };
+            let is_covered = self.groups.get(&id) == Some(&hash);
             if !is_covered && !api.value.deployed_groups.contains(&id) {
                 let author = groups::version(state, environment, &id)?
                     .map(|(_, author)| author)

@@ -1,8 +1,8 @@
-//! Finds deployed APIs that run a shared step which cannot work there, that read a missing dictionary, whose topics can move,
+//! Finds deployed APIs that cannot be deployed again, that run a shared step which cannot work there, that read a missing dictionary, whose topics can move,
 //! whose tenants are ignored, or that may admit more than their authors expect.
 
 use tidegate_control_admin_apis::assets::{
-    apis_with_misplaced_steps, missing_dictionaries, steps_to_review,
+    apis_with_misplaced_steps, missing_dictionaries, steps_to_review, undeployable_definitions,
 };
 use tidegate_control_admin_kafka::apis_with_movable_topics;
 use tidegate_model::FindingCode;
@@ -10,12 +10,14 @@ use tidegate_proto::admin::v1::{Finding, finding::Severity};
 use tidegate_state::query;
 
 use super::doctor::{CheckContext, CheckResult, listing, warning};
-use crate::tenants::apis_with_ignored_tenants;
 
 pub(super) fn check(context: &CheckContext<'_>, found: &mut Vec<Finding>) -> CheckResult {
     let state = context.state;
-    let (mut misplaced, mut reads, mut ignoring) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut movable, mut to_review) = (Vec::new(), Vec::new());
+    let mut misplaced = Vec::new();
+    let mut reads = Vec::new();
+    let mut movable = Vec::new();
+    let mut to_review = Vec::new();
+    let mut undeployable = Vec::new();
     for environment in query::environments(state, None, query::PAGE_MAX)?.items {
         let environment = &environment.value.id;
         let qualified = |name: &String| format!("{environment}/{name}");
@@ -25,14 +27,25 @@ pub(super) fn check(context: &CheckContext<'_>, found: &mut Vec<Finding>) -> Che
                 .map(qualified),
         );
         reads.extend(missing_dictionaries(state, environment)?);
-        ignoring.extend(apis_with_ignored_tenants(state, environment)?);
         movable.extend(
             apis_with_movable_topics(state, environment)?
                 .iter()
                 .map(qualified),
         );
         to_review.extend(steps_to_review(state, environment)?.iter().map(qualified));
+        undeployable.extend(
+            undeployable_definitions(state, environment)?
+                .iter()
+                .map(qualified),
+        );
     }
+    found.extend(listing(
+        Severity::Error,
+        FindingCode::NotDeployable,
+        "these definitions keep running, but their next deployment is rejected",
+        undeployable,
+        "run `tidegate lint` on each file, and correct the fields that it names",
+    ));
     found.extend(warning(
         FindingCode::StepMisplaced,
         "a step of a shared policy group or of the organisation cannot work in these APIs",
@@ -44,12 +57,6 @@ pub(super) fn check(context: &CheckContext<'_>, found: &mut Vec<Finding>) -> Che
         "expressions read what is not deployed",
         reads,
         "deploy the dictionary with that entry, or correct the expression",
-    ));
-    found.extend(warning(
-        FindingCode::TenantsIgnored,
-        "edges of all tenants serve these Kafka APIs, whose `tenants` count from their next deployment",
-        ignoring,
-        "check or remove `tenants`, and run `tidegate deploy`",
     ));
     found.extend(listing(
         Severity::Notice,

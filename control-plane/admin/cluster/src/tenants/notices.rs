@@ -17,15 +17,6 @@ impl EndpointTenants {
     fn warning(&self, op: &Deploy) -> Option<Notice> {
         memchr::memmem::find(&op.object, b"\"tenants\"")?;
         let object: ApiObject<Value> = serde_json::from_slice(&op.object).ok()?;
-        if object.ignores_tenants() {
-            let path = "endpointGroups[0].endpoints[0].tenants";
-            let notice = Notice::new(
-                NoticeCode::NotEnforced,
-                path,
-                "edges of all tenants use this endpoint, as in 0.2.0",
-            );
-            return Some(notice.with_remedy("Deploy the API again."));
-        }
         let api = Api::from_canonical(&object.definition).ok()?;
         let entitlement = Entitlement::of_deployment(op);
         let edges = Tenants::from_iter(self.0.as_ref()?.filter_map_known(|edge| {
@@ -74,7 +65,7 @@ fn unknown_tenant(api: &Api, edges: &Tenants) -> Option<Notice> {
         "no connected edge has the tenant {unknown:?}, and the edge {edge} of the tenant {tenant:?} uses the endpoint {used:?}"
     );
     Some(Notice::new(
-        NoticeCode::UnknownTenant,
+        NoticeCode::UnreachableEndpoint,
         "endpointGroups",
         message,
     ))

@@ -162,19 +162,7 @@ fn admit_groups(
         } else {
             &review.accepted_groups
         };
-        let is_accepted = match accepted.get(id) {
-            Some(accepted) => *accepted == hash,
-            None => {
-                let restored =
-                    query::deployment(state, environment, &deploy.api_id, deploy.rollback_of)?;
-                review_state::is_unchanged_since(
-                    state,
-                    environment,
-                    id,
-                    restored.map_or(review.time_ms, |restored| restored.created_ms),
-                )?
-            }
-        };
+        let is_accepted = accepted.get(id) == Some(&hash);
         if !running.contains(id) && (is_redeployed || !is_accepted) {
             let message = format!(
                 "the API would run a version of the shared policy group {id:?} that no review has covered: ask for another"

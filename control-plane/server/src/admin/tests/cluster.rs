@@ -32,6 +32,8 @@ pub(super) struct Cluster {
     /// Makes dry runs diffs.
     pub diff: Option<DiffOptions>,
     pub rules: WriteRules,
+    /// The time of the next commits.
+    pub time_ms: u64,
     index: u64,
 }
 
@@ -49,6 +51,7 @@ impl Cluster {
             state: IndexedState::default(),
             diff: None,
             rules: write_rules(&Scorer::default(), audit, None),
+            time_ms: 0,
             index: 0,
         };
         let ops = vec![
@@ -187,12 +190,10 @@ impl Cluster {
             preconditions: write.preconditions,
             ops: write.ops,
             actor: actor.into(),
+            time_ms: self.time_ms,
             ..Txn::default()
         };
-        self.index += 1;
-        let applied = tidegate_state::apply(&self.state, self.index, &txn).unwrap();
-        self.state.commit(applied.writes);
-        match applied.reply {
+        match self.run(&txn) {
             Reply::Done { .. } => Ok(()),
             Reply::Rejected {
                 code,
@@ -201,6 +202,13 @@ impl Cluster {
             } => Err(AdminError::from_rejection(&code, &message, &path)),
             conflict @ Reply::Conflict { .. } => panic!("{conflict:?}"),
         }
+    }
+
+    pub(super) fn run(&mut self, txn: &Txn) -> Reply {
+        self.index += 1;
+        let applied = tidegate_state::apply(&self.state, self.index, txn).unwrap();
+        self.state.commit(applied.writes);
+        applied.reply
     }
 }
 

@@ -4,16 +4,11 @@ use std::{collections::BTreeSet, time::Duration};
 
 use prost::Message as _;
 use serde_json::{Value, json};
-use tidegate_check::Requirement;
-use tidegate_control_admin_apis::{apis::state_change, deployments::FeatureLevels};
-use tidegate_control_admin_cluster::tenants::{
-    ClusterReports, SwitchOnOlderEdges, apis_with_ignored_tenants, update_switch_times,
-};
-use tidegate_control_admin_core::{
-    AdminError, Call, CheckRule, PendingWrite, PreparedWrite, lookup, write::Notices,
-};
+use tidegate_control_admin_apis::apis::state_change;
+use tidegate_control_admin_cluster::tenants::{ClusterReports, update_switch_times};
+use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, lookup};
 use tidegate_control_distribution::rollouts::{Rollout, TenantWaves};
-use tidegate_model::{Kind, ProducerTags, SwitchTimes, release};
+use tidegate_model::{ProducerTags, SwitchTimes};
 use tidegate_proto::{
     admin::v1::ApplyResult,
     raft::v1::PeerEdge,
@@ -22,7 +17,7 @@ use tidegate_proto::{
 };
 use tidegate_state::{
     ApiId, AssetKind, Op, RolloutSubject, Txn,
-    op::{DeleteApi, Deploy, DeployAsset, EndRollout, PutWaves},
+    op::{DeleteApi, Deploy, DeployAsset, EndRollout, PutSwitchTimes, PutWaves},
     query,
 };
 
@@ -256,13 +251,14 @@ fn a_cluster_cannot_come_to_depend_on_a_running_rollout() {
     );
 }
 
-/// Returns a cluster in which 0.2.0 has deployed `a=eu`.
+/// Returns a cluster with a stored deployment of `a=eu` whose tenants do not count.
 fn with_ignored_tenants() -> Cluster {
     let mut cluster = Cluster::new();
     cluster.deploy(ADMIN, &[orders("a")]).unwrap();
     let mut object = live_object(&cluster);
     object["definition"]["endpointGroups"][0]["endpoints"][0]["tenants"] = json!(["eu"]);
     object["deployment_number"] = json!(2);
+    object.as_object_mut().unwrap().remove("enforces_tenants");
     let deploy = Deploy {
         environment: ENV.clone(),
         api_id: ApiId::unchecked("orders"),
@@ -372,8 +368,13 @@ fn a_tenant_switches_with_its_wave_and_with_the_end_of_the_rollout() {
 #[test]
 fn ignored_tenants_count_from_the_next_deployment() {
     let mut cluster = with_ignored_tenants();
-    let listed = |cluster: &Cluster| apis_with_ignored_tenants(&cluster.state, ENV).unwrap();
     let id = ApiId::unchecked("orders");
+    let has_tenants = |cluster: &Cluster| {
+        let live = lookup::live_object(&cluster.state, ENV, &id)
+            .unwrap()
+            .unwrap();
+        live.definition.to_string().contains(r#""eu""#)
+    };
     for started in [false, true] {
         let live = lookup::live_object(&cluster.state, ENV, &id).unwrap();
         write_at(
@@ -382,14 +383,14 @@ fn ignored_tenants_count_from_the_next_deployment() {
             state_change(ENV, &id, live, started).unwrap(),
         );
     }
-    assert_eq!(listed(&cluster), ["DEFAULT/orders"]);
+    assert!(!has_tenants(&cluster));
 
     let next = with(orders("a=eu"), "spec.apiVersion", "2");
     assert_eq!(
         findings(cluster.deploy(ADMIN, &[next])),
         "edges whose tenant no endpoint names stop serving the API"
     );
-    assert_eq!(listed(&cluster), [""; 0]);
+    assert!(has_tenants(&cluster));
 }
 
 #[test]
@@ -401,70 +402,31 @@ fn a_switch_in_steps_is_published_when_the_former_server_goes() {
     }
 }
 
-/// Treats a second endpoint as a new setting.
-fn requirements(_kind: Kind, document: &Value) -> Vec<Requirement> {
-    let second = document.pointer("/endpointGroups/0/endpoints/1");
-    let needed = second.map(|_| Requirement {
-        level: release::SUPPORTED,
-        path: String::new(),
-    });
-    needed.into_iter().collect()
-}
-
-/// A connected edge with this version and sharding tag.
-struct OlderEdge(&'static str, Option<&'static str>);
-
-impl CheckRule for OlderEdge {
-    fn check(&self, write: &PendingWrite<'_>, _notices: &mut Notices) -> Result<(), AdminError> {
-        let edge = PeerEdge {
-            environment: ENV.as_str().to_owned(),
-            version: self.0.to_owned(),
-            tags: Vec::from_iter(self.1.map(str::to_owned)),
-            ..PeerEdge::default()
-        };
-        SwitchOnOlderEdges::check_edges(write.state, &write.prepared.ops, &[edge])
-    }
-}
-
 #[test]
-fn an_older_edge_holds_up_only_a_switch_that_it_would_not_follow() {
-    let (older, entry) = (
-        || OlderEdge("0.3.0", None),
-        || dictionary("d", "b.test:9092"),
-    );
-    for (edge, live, next, is_rejected) in [
-        (older(), "a", vec![orders("b a")], true),
-        (older(), "read c", vec![entry()], true),
-        // A failed gate would return to the version that it cannot read.
-        (older(), "a b", vec![strategy(), orders("b")], true),
-        (older(), "a b", vec![orders("b")], false),
-        (older(), "a", vec![orders("a b")], false),
-        (older(), "read", vec![entry()], false),
-        (
-            OlderEdge("0.3.0", Some("other")),
-            "a",
-            vec![orders("b a")],
-            false,
-        ),
-        (OlderEdge("0.4.0", None), "a", vec![orders("b a")], false),
+fn a_stored_record_without_tags_gets_them_once_and_keeps_its_times() {
+    for stored in [
+        r#"{"tenants":{"eu":5},"others":7}"#,
+        r#"{"tenants":{"eu":5},"others":7,"producer_tags":"off","clusters":[]}"#,
     ] {
         let mut cluster = Cluster::new();
-        let levels = FeatureLevels { requirements };
-        cluster.rules.change.push(Box::new(levels));
-        cluster.rules.check.push(Box::new(edge));
-        cluster
-            .deploy(ADMIN, &[dictionary("d", "a.test:9092")])
-            .unwrap();
-        cluster.deploy(ADMIN, &[orders(live)]).unwrap();
-        let results = next
-            .chunks(1)
-            .map(|document| cluster.deploy(ADMIN, document));
-        let result = results.reduce(Result::and).unwrap();
-        if is_rejected {
-            assert_rejected(result, "would not follow this switch");
-        } else {
-            assert!(result.is_ok(), "{live}: {result:?}");
-        }
+        cluster.deploy(ADMIN, &[orders("a")]).unwrap();
+        let put = PutSwitchTimes {
+            environment: ENV.clone(),
+            api_id: ApiId::unchecked("orders"),
+            object: stored.into(),
+        };
+        write_at(&mut cluster, 1, put);
+        let reports = ClusterReports::default();
+        let write = update_switch_times(&cluster.state, &reports).unwrap();
+        let [Op::PutSwitchTimes(put)] = &write.ops[..] else {
+            panic!("{stored}");
+        };
+        let written: Value = serde_json::from_slice(&put.object).unwrap();
+        assert_eq!(written["producer_tags"], "issued");
+        cluster.commit(ADMIN, write).unwrap();
+        assert_eq!(switch_times(&cluster), Some([Some(5), Some(7), Some(7)]));
+        let next = update_switch_times(&cluster.state, &reports).unwrap();
+        assert!(next.ops.is_empty());
     }
 }
 

@@ -3,6 +3,7 @@
 mod apply;
 mod certificates;
 mod cluster;
+mod data_migration;
 mod dictionaries;
 mod exclusions;
 mod feature_levels;

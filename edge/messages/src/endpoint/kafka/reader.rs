@@ -49,8 +49,8 @@ struct Reader {
     consumer: Consumer,
     format: Format,
     time_and_random: Arc<dyn TimeAndRandom>,
-    /// Present if messages have IDs, with whether those identify their topics.
-    ids_with_tags: Option<bool>,
+    /// Whether messages have IDs.
+    has_ids: bool,
     is_kept: bool,
     /// Present for a webhook, until `measuring` starts.
     backlog: Option<Arc<AtomicU64>>,
@@ -68,10 +68,7 @@ pub(super) fn subscription(
         consumer,
         format,
         time_and_random,
-        ids_with_tags: request
-            .qos
-            .is_strict()
-            .then_some(request.api.messaging.is_some()),
+        has_ids: request.qos.is_strict(),
         is_kept,
         backlog: request.kind.push().map(|push| Arc::clone(&push.backlog)),
         measuring: None,
@@ -114,8 +111,8 @@ impl Reader {
     }
 
     fn id(&self) -> Option<Text> {
-        let cursor =
-            Some(self.consumer.cursor(self.ids_with_tags?)).filter(|cursor| !cursor.is_empty())?;
+        let cursor = self.has_ids.then(|| self.consumer.cursor());
+        let cursor = cursor.filter(|cursor| !cursor.is_empty())?;
         Some(
             if self.format.encodes_ids {
                 BASE64.encode(cursor)

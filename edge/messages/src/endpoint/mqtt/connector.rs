@@ -341,15 +341,12 @@ async fn send_subscription(
         QoS::AtLeastOnce
     };
     let shared = format!("$share/{name}/{topic}");
-    // Brokers need not store a shared subscription with its session, or queue its messages while the client is
-    // away. Older edges make one, so the change waits for a deployment that they do not get.
-    let is_exclusive = has_session && request.api.messaging.is_some();
-    let filter = SubscribeFilter {
-        retain_forward_rule: RetainForwardRule::Never,
-        ..SubscribeFilter::new(topic, qos)
-    };
-    let filter = if is_exclusive {
-        filter
+    // Brokers need not store a shared subscription with its session, or queue its messages while the client is away.
+    let filter = if has_session {
+        SubscribeFilter {
+            retain_forward_rule: RetainForwardRule::Never,
+            ..SubscribeFilter::new(topic, qos)
+        }
     } else {
         SubscribeFilter::new(&shared, qos)
     };
@@ -358,10 +355,9 @@ async fn send_subscription(
         .await
         .map_err(EndpointError::invalid)?;
     if has_session {
-        // An earlier deployment may have left the other one in the session.
-        let other = if is_exclusive { &shared } else { topic };
+        // A stored session can still have the shared subscription, which would deliver each message again.
         client
-            .unsubscribe(other)
+            .unsubscribe(shared)
             .await
             .map_err(EndpointError::invalid)?;
     }

@@ -46,8 +46,7 @@ pub(super) async fn declare(
     };
     let mut arguments = FieldTable::default();
     arguments.insert("x-expires".into(), AMQPValue::LongInt(EXPIRY_MS));
-    // Older edges declare a queue each time, which fails if it has other arguments.
-    if request.qos == Qos::None || request.api.messaging.is_none() {
+    if request.qos == Qos::None {
         return attempt(false, &arguments).await;
     }
     if request.kind.push().is_some() {

@@ -304,7 +304,7 @@ fn routes_and_limits_that_misbehave_get_a_warning() {
         ),
         (
             selector(r#"{condition: "{#request.headers['X'] == '2'}"}"#),
-            "list-comparison",
+            "never-matches",
             "`headers`",
         ),
         (

@@ -29,7 +29,7 @@ pub struct CertificateObject {
     pub owner_group: Option<String>,
     /// The chain and the key.
     pub material: Material,
-    /// Further server names, for which every other certificate has precedence. Older edges do not serve them.
+    /// Further server names, for which every other certificate has precedence.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fallback_hosts: Vec<String>,
     /// The APIs that may respond to the challenges of an outside ACME client for its hosts.

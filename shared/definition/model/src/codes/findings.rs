@@ -100,9 +100,11 @@ codes! {
             => "Check the source's address, and the edge's credentials and rights there.",
         DictionaryMissing = "DICTIONARY_MISSING": "A deployed expression reads a dictionary or an entry that its environment lacks."
             => "Deploy the dictionary with that entry, or correct the expression.",
+        NotDeployable = "NOT_DEPLOYABLE": "A definition keeps running, but its next deployment is rejected. A rollback passes, and so does a deployment that only withdraws access or replaces a credential."
+            => "Run `tidegate lint` on its file, and correct the fields that it names.",
         StepMisplaced = "STEP_MISPLACED": "A step of a shared policy group or of the organisation cannot work in an API."
             => "Find the step with `tidegate diff` on the API's file.",
-        StepNeedsReview = "STEP_NEEDS_REVIEW": "A deployed step may admit requests that its author or an earlier release would deny."
+        StepNeedsReview = "STEP_NEEDS_REVIEW": "A deployed step may admit requests that its author would deny."
             => "Run `tidegate lint` on the step's file, and follow the warning.",
         ExclusionUnknown = "EXCLUSION_UNKNOWN": "A plan or page excludes an unknown UUID, so it is hidden from every consumer."
             => "Replace the UUID with the name of the group or role. Existing subscriptions keep working.",
@@ -118,10 +120,6 @@ codes! {
             => "Check its destination, then change or delete the notifier.",
         ConsumerGroupShared = "CONSUMER_GROUP_SHARED": "Several APIs read a topic in the same consumer groups."
             => "Set `consumer.groupScope`.",
-        TenantsIgnored = "TENANTS_IGNORED": "A Kafka API was deployed by a release before 0.3.0, so edges of all tenants use its endpoint despite its `tenants`."
-            => "Check or remove `tenants`, and deploy the API again.",
-        ProducerTagsOff = "PRODUCER_TAGS_OFF": "The transactional producers of a Kafka API get no tags, because an older edge may serve it. Only nodes of 0.3.0 report it."
-            => "Upgrade all edges and nodes before the API switches clusters.",
         TopicsCanMove = "TOPICS_CAN_MOVE": "The topics of a Kafka API depend on a value that can change without a deployment, such as a token claim."
             => "Before that value changes, stop consumers without a group, and reset their offsets.",
         SolaceVpnPort = "SOLACE_VPN_PORT": "An API names a Solace VPN, but may connect to the port of the default VPN."

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize, de::IgnoredAny};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{Route, Rule, SequenceNumbers};
@@ -11,9 +11,9 @@ use crate::{ApiId, ApiObject};
 /// Begins the ID of a gateway's [`keyless_api`].
 pub const KEYLESS_API_PREFIX: &str = "gateway:";
 
-/// A route in a view. It also reads the objects of feature level 7.
+/// A route in a view.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(from = "PublishedRoute")]
+#[serde(default, deny_unknown_fields)]
 pub struct RouteObject {
     /// The stored route.
     pub route: Route,
@@ -29,64 +29,6 @@ impl RouteObject {
     #[must_use]
     pub fn api_of(&self, rule: &Rule) -> Option<&ApiId> {
         self.apis.get(rule.api.as_ref()?)
-    }
-}
-
-/// A [`RouteObject`], with the fields that only level 7 has written.
-#[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields)]
-struct PublishedRoute {
-    route: Route,
-    apis: BTreeMap<String, ApiId>,
-    sequence: SequenceNumbers,
-    /// Whether the route is deleted.
-    reserved: bool,
-    /// Present in each route that names an API.
-    ports: Option<IgnoredAny>,
-    partial: Vec<PartlySuspended>,
-}
-
-/// Suspended rules that have still served some of their hosts.
-#[derive(Deserialize)]
-struct PartlySuspended {
-    rules: Vec<usize>,
-}
-
-impl From<PublishedRoute> for RouteObject {
-    fn from(published: PublishedRoute) -> Self {
-        if published.reserved {
-            return Self::default();
-        }
-        let mut object = Self {
-            route: published.route,
-            apis: published.apis,
-            sequence: published.sequence,
-        };
-        if published.ports.is_some() {
-            object.keep_protection(&published.partial);
-        }
-        object
-    }
-}
-
-impl RouteObject {
-    /// At level 7 a protected rule kept its requests against matches of any age, so it becomes the earliest.
-    fn keep_protection(&mut self, partial: &[PartlySuspended]) {
-        let rules = self.route.rules.iter().zip(&mut self.sequence.matches);
-        for (position, (rule, numbers)) in rules.enumerate() {
-            let is_bound = (rule.api.as_ref()).is_some_and(|name| self.apis.contains_key(name));
-            let serves = |partly: &PartlySuspended| partly.rules.contains(&position);
-            if is_bound && (!rule.suspended || partial.iter().any(serves)) {
-                numbers.fill(0);
-            }
-        }
-        // A rule that is suspended on a host must stay the later one there.
-        if partial.is_empty() {
-            let hosts = self.sequence.hosts.values_mut();
-            for number in hosts.flat_map(BTreeMap::values_mut) {
-                *number = 0;
-            }
-        }
     }
 }
 
@@ -120,6 +62,5 @@ pub fn keyless_api(environment: &str, gateway: &str, tag: &str) -> ApiObject {
         groups: BTreeMap::new(),
         owner_group: None,
         messaging: None,
-        enforces_tenants: false,
     }
 }

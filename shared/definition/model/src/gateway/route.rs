@@ -17,7 +17,7 @@ use crate::{
     Violation, limits,
     schema::{
         Shape::{self, Integer, List, Text},
-        TEXTS, flag, integer,
+        TEXTS, integer,
     },
 };
 
@@ -74,8 +74,6 @@ manifest_structs! {
         pub matches: Vec<Match> => matches: List(&route_match::SHAPE),
         /// The ID or name of the API whose plans and flows run. Without that API's consent the rule responds 500.
         pub api: Option<String> => api: Text,
-        /// Has no effect.
-        pub suspended: bool => suspended: flag(false),
         /// Makes the rule respond 500, for this reason.
         pub invalid: Option<String> => invalid: Text,
         /// Changes to requests and responses.

@@ -15,9 +15,6 @@ pub struct SequenceNumbers {
 }
 
 impl SequenceNumbers {
-    /// What feature level 7 gave the matches of a suspended rule. The control plane replaces it.
-    pub const UNNUMBERED: u64 = u64::MAX;
-
     /// Returns the number of a host key, if the route has it on this gateway.
     #[must_use]
     pub fn of_host(&self, gateway: &str, key: &str) -> Option<u64> {

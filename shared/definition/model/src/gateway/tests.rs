@@ -29,7 +29,6 @@ rank: {createdMs: 1700000000000, name: shop/orders}
 rules:
   - name: orders
     api: Orders
-    suspended: true
     matches:
       - {path: {prefix: /a}, method: GET, headers: [{name: a, value: b+, regex: true}], query: [{name: q}]}
     filters:
@@ -271,40 +270,6 @@ fn only_disjoint_conditions_separate_matches() {
             "{condition}"
         );
     }
-}
-
-#[test]
-fn a_rule_that_level_7_protects_is_the_earliest() {
-    let rules = json!([{"api": "a"}, {}, {"api": "a", "suspended": true}, {"api": "unknown"}]);
-    let last = SequenceNumbers::UNNUMBERED;
-    let numbers = |more: Value| {
-        let sequence = json!({"hosts": {"eu.main": {"": 2}}, "matches": [[3], [4], [last], [5]]});
-        let mut object =
-            json!({"route": {"rules": rules}, "apis": {"a": "a"}, "sequence": sequence});
-        object
-            .as_object_mut()
-            .unwrap()
-            .extend(more.as_object().unwrap().clone());
-        let sequence = serde_json::from_value::<RouteObject>(object)
-            .unwrap()
-            .sequence;
-        (sequence.of_host("eu.main", ""), sequence.matches.concat())
-    };
-    let ports = json!([{"gateway": "eu.main", "listener": "web", "ports": [80]}]);
-    let partial = json!([{"rules": [2], "parents": []}]);
-    assert_eq!(numbers(json!({})), (Some(2), vec![3, 4, last, 5]));
-    assert_eq!(
-        numbers(json!({"ports": ports})),
-        (Some(0), vec![0, 4, last, 5])
-    );
-    assert_eq!(
-        numbers(json!({"ports": ports, "partial": partial})),
-        (Some(2), vec![0, 4, 0, 5])
-    );
-    assert_eq!(
-        numbers(json!({"ports": ports, "reserved": true})),
-        (None, vec![])
-    );
 }
 
 fn any_match() -> impl Strategy<Value = Match> {

@@ -90,7 +90,7 @@ pub(super) fn edge() -> PeerEdge {
     PeerEdge {
         edge_id: "e1".into(),
         tags: vec!["EU".into()],
-        version: "0.3.0".into(),
+        version: tidegate_version::VERSION.into(),
         connected: true,
         active_revision: u64::MAX,
         ..PeerEdge::default()

@@ -1,10 +1,10 @@
 //! Gateways and routes.
 
 mod addresses;
+mod data_migration;
 mod exports;
 pub(super) mod fixture;
 mod impact;
-mod level_7;
 mod listener_faults;
 mod notices;
 mod protection;

@@ -139,7 +139,7 @@ object! {
         /// Which records of transactions are read.
         isolationLevel: choice::<IsolationLevel>(),
         /// Whether requests with the same client identifier share a consumer group within one API, or across APIs. The default is
-        /// `api`, except in an API that was first deployed before feature level 6.
+        /// `api`, unless the API's earlier deployments have used `client` by default.
         groupScope: one_of::<GroupScope>(),
         /// Whether message IDs are in base64.
         encodeMessageId: flag(true),

@@ -1,4 +1,4 @@
-//! The leader ends the suspensions and reservations that feature level 7 has stored.
+//! The migration ends the suspensions and reservations of an earlier release.
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::{PreparedWrite, lookup};
@@ -6,7 +6,10 @@ use tidegate_model::Kind;
 use tidegate_state::{Collection as _, DocumentRecord, op::PublishRouting};
 
 use super::fixture::{edge, object, own, problems, route, settle, storing};
-use crate::admin::tests::cluster::{ADMIN, Cluster, ENV};
+use crate::admin::tests::{
+    cluster::{ADMIN, Cluster, ENV},
+    data_migration::migrate,
+};
 
 fn publish(cluster: &mut Cluster, id: &str, mut object: Value) {
     object["ports"] = json!([{"gateway": "eu.main", "listener": "web", "ports": [80]}]);
@@ -45,6 +48,7 @@ fn a_suspended_rule_becomes_the_latest_and_its_reservation_ends() {
     publish(&mut cluster, "eu.a", suspended);
     assert!(object(&cluster, "route", "eu.a~2").is_object());
 
+    migrate(&mut cluster);
     settle(&mut cluster);
     assert!(object(&cluster, "route", "eu.a~2").is_null());
     assert!(object(&cluster, "route", "eu.a")["route"]["rules"][0]["suspended"].is_null());
@@ -57,8 +61,36 @@ fn a_protected_rule_stays_the_earliest_through_an_edit() {
     let mut cluster = storing(&[route("b", "/pay/x", None), own("a", "/pay")]);
     let protected = object(&cluster, "route", "eu.a");
     publish(&mut cluster, "eu.a", protected);
+    migrate(&mut cluster);
+    assert!(object(&cluster, "route", "eu.a")["ports"].is_null());
     let mut edited = own("a", "/pay");
     edited["spec"]["rules"][0]["name"] = "edited".into();
     cluster.draft("eu", &[edited]).unwrap();
     assert_eq!(problems(&cluster, &[edge()]), ["eu.b:ProtectedRequests"]);
+}
+
+#[test]
+fn a_stored_route_loses_the_field_that_had_no_effect() {
+    let mut cluster = storing(&[own("a", "/pay")]);
+    let published = object(&cluster, "route", "eu.a");
+    let routes = lookup::documents(Kind::Route);
+    let stored = |cluster: &Cluster| {
+        routes
+            .get(&cluster.state, ENV, "eu.a")
+            .unwrap()
+            .unwrap()
+            .value
+    };
+    let mut record = stored(&cluster);
+    let expected: Value = serde_json::from_slice(&record.document).unwrap();
+    let mut document = expected.clone();
+    document["rules"][0]["suspended"] = false.into();
+    record.document = document.to_string().into();
+    let write = PreparedWrite::from(vec![routes.put_op(ENV, record)]);
+    cluster.commit(ADMIN, write).unwrap();
+
+    migrate(&mut cluster);
+    let document: Value = serde_json::from_slice(&stored(&cluster).document).unwrap();
+    assert_eq!(document, expected);
+    assert_eq!(object(&cluster, "route", "eu.a"), published);
 }
