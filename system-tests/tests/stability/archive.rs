@@ -115,6 +115,15 @@ pub(super) fn compare_outputs(
     Ok(())
 }
 
+/// Returns the name that the changelog gives in place of a removed one.
+fn current_name(released: &str) -> &str {
+    match released {
+        "refusals" => "rejections",
+        "refusedBy" => "rejectedBy",
+        name => name,
+    }
+}
+
 /// Whether a later release has corrected a field, as its changelog says.
 fn is_corrected(name: &str, current: Option<&Value>, released: &Value) -> bool {
     match name {
@@ -129,12 +138,12 @@ fn is_corrected(name: &str, current: Option<&Value>, released: &Value) -> bool {
     }
 }
 
-/// True if `current` is `released`, apart from fields that were added or corrected.
+/// True if `current` is `released`, apart from fields that were added, renamed or corrected.
 fn contains(current: &Value, released: &Value) -> bool {
     match (current, released) {
         (Value::Object(current), Value::Object(released)) => {
             released.iter().all(|(name, value)| {
-                let field = current.get(name);
+                let field = current.get(current_name(name));
                 field.is_some_and(|field| contains(field, value))
                     || is_corrected(name, field, value)
             })

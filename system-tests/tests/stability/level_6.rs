@@ -138,6 +138,7 @@ pub(super) fn automate(
 pub(super) fn reply(call: &Call) -> Reply {
     match call.target.as_str() {
         "/v1/chat/completions" => Reply::Truncated(COMPLETION),
+        "/token" => Reply::Body(r#"{"access_token": "token", "expires_in": 300}"#.to_owned()),
         target => Reply::Body(target.to_owned()),
     }
 }

@@ -69,6 +69,13 @@ pub(super) fn check(system: &System) -> anyhow::Result<()> {
     Ok(())
 }
 
+/// The export of a route that was stored with the field `suspended` can be applied.
+pub(super) fn check_exported_route(system: &System) -> anyhow::Result<()> {
+    let export = system.ok(&["export", "--kind=route", "eu.suspended"])?;
+    let file = system.write("exported-route.yaml", &export)?;
+    system.ok(&["apply", "-f", &file, "--dry-run"]).map(drop)
+}
+
 pub(super) fn check_routes(folder: &Path) -> anyhow::Result<()> {
     let gateway = SocketAddr::new(GATEWAY_HOST.into(), HTTP_PORT);
     let host = ("Host", "www.shop.test");
@@ -120,7 +127,11 @@ pub(super) fn check_edition_defaults(edge: SocketAddr) -> anyhow::Result<()> {
 }
 
 /// The backend accepts no other method.
-fn post(edge: SocketAddr, path: &str, headers: &[(&str, &str)]) -> anyhow::Result<http::Response> {
+pub(super) fn post(
+    edge: SocketAddr,
+    path: &str,
+    headers: &[(&str, &str)],
+) -> anyhow::Result<http::Response> {
     http::request(edge, "POST", path, headers, b"item")
 }
 

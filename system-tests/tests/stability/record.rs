@@ -11,7 +11,7 @@ use super::{
         self, ANALYTICS_OUTPUTS, AUTOMATION_OUTPUTS, BACKUPS, CALLBACK, CREDENTIALS, IMAGE, KEYS,
         MANIFESTS, NOTIFIER_SECRET, OUTPUTS, Outputs, ROOTS,
     },
-    level_6,
+    level_6, level_8,
     programs::{EU_EDGE, Edge},
     record_level_6, record_level_7,
 };
@@ -75,6 +75,10 @@ const COMMANDS: &[&str] = &[
     "get role ROUTER",
     "get apis --environment migrated / health",
     "get applications --environment migrated",
+    "history Site",
+    "history Limit --kind shared-policy-group",
+    "plan list --api Site",
+    "export Site --format gravitee",
 ];
 
 #[test]
@@ -96,12 +100,14 @@ fn record_a_release() -> anyhow::Result<()> {
     let eu_edge = Edge::join(&program, &system, EU_EDGE, "eu")?;
     record_level_7::store(&system, &eu_edge)?;
     eu_edge.process.stop()?;
+    level_8::store(&system)?;
     send_traffic(&system, &callback)?;
     cause_raft_snapshot(&system)?;
     // RocksDB turns its write-ahead log into tables when it opens, so the archive holds both.
     system.stop()?;
     let system = System::start_in(&program, folder.path(), &["--no-sample"])?;
     run(&system, "app create after-restart")?;
+    level_8::store_allowance(&system)?;
     let [later, full] = BACKUPS.map(|name| folder.path().join(name).display().to_string());
     let backup = format!("cluster backup --to {later} --incremental-from {full}");
     write_outputs(&system)?;

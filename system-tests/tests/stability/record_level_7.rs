@@ -110,10 +110,6 @@ fn store_routes(system: &System) -> anyhow::Result<()> {
         system,
         &format!("apply -f {file} --allow-breaking --deploy"),
     )?;
-    eventually("the rule to be suspended", TEST_TIMEOUT, || {
-        let export = system.ok(&["export", "--kind=route", "eu.suspended"])?;
-        Ok(export.contains("suspended: true"))
-    })?;
 
     system.write("stock.yaml", &api.replace("published", "closed"))?;
     run(system, &format!("apply -f {file} --allow-breaking")).map(drop)

@@ -13,13 +13,13 @@ use tidegate_testkit::{System, TEST_TIMEOUT, callback::Callback, eventually, htt
 
 use super::{
     archive::{Archive, BACKUPS, CALLBACK, KEEP_ALL, KEYS, OUTPUTS, RESPONSE, compare_outputs},
-    level_5, level_6, level_7,
+    level_5, level_6, level_7, level_8,
     programs::{EU_EDGE, Edge, Process},
 };
 use crate::{cluster::extra_node::control, definitions::TIDEGATE};
 
 /// A node that starts on older data raises the cluster to this feature level.
-const MINIMUM_LEVEL: u32 = 7;
+const MINIMUM_LEVEL: u32 = 8;
 
 #[test]
 fn the_data_of_release_1a46b3e7_is_usable() -> anyhow::Result<()> {
@@ -39,6 +39,11 @@ fn the_data_of_release_b397792f_is_usable() -> anyhow::Result<()> {
 #[test]
 fn the_data_of_release_7cea6187_is_usable() -> anyhow::Result<()> {
     check_release("7cea6187", 7)
+}
+
+#[test]
+fn the_data_of_release_7496abaf2_is_usable() -> anyhow::Result<()> {
+    check_release("7496abaf2", 8)
 }
 
 /// `level` is the feature level of the release.
@@ -86,6 +91,9 @@ fn check_data_directory(system: &System, callback: &Callback, level: u32) -> any
     }
     if level >= 7 {
         level_7::check(system)?;
+    }
+    if level >= 8 {
+        level_8::check(system, address)?;
     }
     check_levels(system)?;
     check_rollback(system, &edge)
@@ -135,6 +143,7 @@ fn check_new_edges(system: &System, region: &str, level: u32) -> anyhow::Result<
     if level >= 7 {
         let edge = Edge::join(&TIDEGATE, system, &format!("edge-{region}-eu"), "eu")?;
         level_7::check_traffic(system.data_dir(), &edge)?;
+        level_7::check_exported_route(system)?;
     }
     let edge = Edge::join(&TIDEGATE, system, &format!("edge-{region}"), region)?;
     check_traffic(system.data_dir(), &edge, level)?;
@@ -178,6 +187,9 @@ fn check_traffic(folder: &Path, edge: &Edge, level: u32) -> anyhow::Result<()> {
         level_6::check_certificates(folder, edge.address("https")?)?;
     }
     let edge = edge.address("http")?;
+    if level >= 8 {
+        level_8::check_traffic(edge)?;
+    }
     for (key, status) in KEYS {
         let response = http::get_with(edge, "/orders", &[("X-Gravitee-Api-Key", key)])?;
         ensure!(

@@ -61,7 +61,7 @@ spec:
     - matches: [{path: {prefix: /docs}}]
       filters: {redirect: {host: docs.test}}
 ---
-# The recording withdraws the API's consent to the earlier namespace `docs`, which suspends this rule.
+# The data migration removes `suspended`.
 apiVersion: tidegate/v2
 kind: Route
 metadata: {name: eu.suspended}
@@ -72,9 +72,10 @@ spec:
   parents: [{gateway: eu.main, listener: web, hosts: [old.shop.test]}]
   rules:
     - api: Stock
+      suspended: true
       backends: [{upstream: {target: {address: BACKEND}}}]
 ---
-# The recording deletes this route, which reserves its requests.
+# The recording deletes this route.
 apiVersion: tidegate/v2
 kind: Route
 metadata: {name: eu.deleted}
