@@ -279,7 +279,7 @@ export const OBJECTS = {
     topicPattern: {"kind":"text","description":"A regular expression for the topics."},
     autoOffsetReset: {"kind":"choice","options":["earliest","latest","none"],"default":"latest","description":"Where a group without committed offsets starts."},
     isolationLevel: {"kind":"choice","options":["read_uncommitted","read_committed"],"default":"read_uncommitted","description":"Which records of transactions are read."},
-    groupScope: {"kind":"choice","options":["api","client"],"description":"Whether requests with the same client identifier share a consumer group within one API, or across APIs. The default is `api`, except in an API that was first deployed before feature level 6."},
+    groupScope: {"kind":"choice","options":["api","client"],"description":"Whether requests with the same client identifier share a consumer group within one API, or across APIs. The default is `api`, unless the API's earlier deployments have used `client` by default."},
     encodeMessageId: {"kind":"flag","default":true,"description":"Whether message IDs are in base64."},
     checkTopicExistence: {"kind":"flag","default":false,"description":"Whether a missing topic is an error at once, instead of being created by the broker."},
     removeConfluentHeader: {"kind":"flag","default":false,"description":"Whether the five bytes that name a schema in Confluent's format are removed."},
