@@ -29,10 +29,10 @@ fn the_primary_owner_follows_the_specification_of_a_caller_who_may_transfer() ->
     let bob = Automation::publisher(&system, "bob")?;
     admin.put("/groups", &json!({"hrid": "devs", "name": "Devs"}))?;
     let group = json!({"id": "devs", "type": "GROUP"});
-    ann.put("/apis", &api)?;
     api["primaryOwner"] = group.clone();
     let stays_with = |api: &Value, owner: &str| {
-        ann.call("PUT", "/apis", api, 403)?;
+        let warnings = ann.put("/apis", api)?["errors"].to_string();
+        assert!(warnings.contains("primaryOwner: not applied"), "{warnings}");
         assert_eq!(ann.get("/apis/shop")?["primaryOwner"]["id"], owner);
         anyhow::Ok(())
     };

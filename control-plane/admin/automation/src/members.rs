@@ -10,7 +10,7 @@ use tidegate_model::{
     Notice, NoticeCode,
     access::{OWNER, PRIMARY_OWNER, USER, default_api_role},
 };
-use tidegate_state::{EnvironmentId, StateReader};
+use tidegate_state::{EnvironmentId, Op, StateReader};
 
 use crate::{
     groups::GroupResolver,
@@ -27,6 +27,9 @@ const UNKNOWN: &str =
 
 /// The roles of each member that a specification lists.
 type Listed = BTreeMap<Member, BTreeSet<String>>;
+
+/// Fails unless the caller may add these operations to the write.
+type Authorize<'a> = &'a dyn Fn(&[Op]) -> Result<(), AdminError>;
 
 /// The members of one object.
 pub(crate) struct Members<'a> {
@@ -54,21 +57,44 @@ impl<'a> Members<'a> {
     }
 
     /// Prepares granting what `specification` lists, and removing the rest of `granted`, which it then updates.
-    /// `creator` is about to become the primary owner, unless the specification names one.
+    /// `creator` is about to become the primary owner, unless the specification names one. `authorize` checks a transfer:
+    /// one that it denies is left out with a notice, so that a caller who may edit an object can apply a specification that names its owner.
     pub(crate) fn prepare(
         &self,
         principal: &Principal<'_>,
         creator: Option<&Member>,
         (granted, specification): (&mut BTreeSet<Member>, &Value),
+        authorize: Authorize<'_>,
         notices: &mut Vec<Notice>,
     ) -> Result<PreparedWrite, AdminError> {
         let mut listed = self.listed(specification, notices)?;
         let mut write = PreparedWrite::default();
         let previous = std::mem::replace(granted, listed.keys().cloned().collect());
         if let Some(next) = self.declared_owner(specification, notices)? {
-            write.append(self.transfer(principal, creator, next.clone(), &listed, &previous)?);
-            listed.remove(&next);
-            granted.insert(next);
+            let transfer = self.transfer(principal, creator, next.clone(), &listed, &previous);
+            match transfer.and_then(|write| authorize(&write.ops).map(|()| write)) {
+                Ok(transfer) => {
+                    write.append(transfer);
+                    listed.remove(&next);
+                    granted.insert(next);
+                }
+                Err(AdminError::Auth(cause)) => {
+                    let message = format!("not applied: {cause}");
+                    notices.push(Notice::new(
+                        NoticeCode::OwnerNotTransferred,
+                        owner::FIELD,
+                        message,
+                    ));
+                    // Both stay as they are, until a caller who may transfer writes.
+                    let owners = self
+                        .stored_owner()?
+                        .map(|owner| owner.member)
+                        .into_iter()
+                        .chain([next]);
+                    granted.extend(owners.filter(|owner| previous.contains(owner)));
+                }
+                Err(error) => return Err(error),
+            }
         }
         for member in previous.difference(granted) {
             if let Some(stored) = self

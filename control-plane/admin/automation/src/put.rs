@@ -13,7 +13,7 @@ use tidegate_control_admin_subscriptions::subscriptions::Desired;
 use tidegate_control_rights::{Member, Principal, decode};
 use tidegate_model::{Kind, Notice, NoticeCode, access::default_api_role};
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, SourceDocument};
-use tidegate_state::{Overlay, StateReader, op::WithdrawAsset};
+use tidegate_state::{Op, Overlay, StateReader, op::WithdrawAsset};
 
 use crate::{
     api_name,
@@ -98,7 +98,8 @@ impl Put {
             )?;
         }
         let changed = (&object, stored.is_none());
-        notices.extend(self.members(&after, principal, changed, &mut applied, &mut write)?);
+        let states = (state, &after as &dyn StateReader);
+        notices.extend(self.members(states, principal, changed, &mut applied, &mut write)?);
         let mut submission = Submission::new(
             self.specification.clone(),
             &self.call.identity.token_id,
@@ -115,10 +116,10 @@ impl Put {
         Ok(write)
     }
 
-    /// Adds the memberships that follow from the specification to `write`, which leads to `state`.
+    /// Adds the memberships that follow from the specification to `write`, which leads from `before` to `state`.
     fn members(
         &self,
-        state: &dyn StateReader,
+        (before, state): (&dyn StateReader, &dyn StateReader),
         principal: &Principal<'_>,
         (object, is_new): (&Object, bool),
         applied: &mut Applied,
@@ -133,7 +134,13 @@ impl Put {
             .filter(|_| is_new && members.target.is_owned())
             .map(|name| Member::User(name.clone()));
         let lists = (&mut applied.members, &self.specification);
-        write.append(members.prepare(principal, creator.as_ref(), lists, &mut notices)?);
+        let registry = self.files.store.registry();
+        let authorize = |more: &[Op]| {
+            registry.authorize(before, principal, &[write.ops.as_slice(), more].concat())
+        };
+        let listed =
+            members.prepare(principal, creator.as_ref(), lists, &authorize, &mut notices)?;
+        write.append(listed);
         if matches!(object, Object::Group(_)) {
             let group = (&self.named, &self.specification);
             write.append(group_role::prepare(

@@ -169,6 +169,8 @@ codes! {
             => "Close it with `tidegate subscription close ID`, or add its manifest again.",
         OtherEnvironment = "other-environment": "A list of members belongs to another environment."
             => "Apply the document in that environment, or change its `environment`.",
+        OwnerNotTransferred = "owner-not-transferred": "The caller may not transfer an object to the `primaryOwner` of its specification."
+            => "Ask an administrator to run `tidegate member transfer`, or remove the field.",
         PageFileMissing = "page-file-missing": "The file of a page's attachment is missing, or a page has an external source, which is never fetched."
             => "Upload the file and attach it to the page, or upload the content with `tidegate page upload`.",
         PageLeftOut = "page-left-out": "A page in a definition, or an imported document, is not stored as a page."
