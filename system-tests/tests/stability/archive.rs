@@ -142,10 +142,15 @@ fn is_corrected(name: &str, current: Option<&Value>, released: &Value) -> bool {
 fn contains(current: &Value, released: &Value) -> bool {
     match (current, released) {
         (Value::Object(current), Value::Object(released)) => {
+            // The migration removes `suspended` from the document of a route, which changes its etag.
+            let is_migrated = released
+                .get("document")
+                .is_some_and(|document| document.to_string().contains(r#""suspended""#));
             released.iter().all(|(name, value)| {
                 let field = current.get(current_name(name));
                 field.is_some_and(|field| contains(field, value))
                     || is_corrected(name, field, value)
+                    || (is_migrated && name == "etag")
             })
         }
         (Value::Array(current), Value::Array(released)) => {

@@ -1,6 +1,7 @@
 //! A rule that names an API keeps its requests against later matches of other namespaces.
 
 use serde_json::json;
+use tidegate_model::data_migration::current_route;
 
 use super::fixture::{RoutedEdge, apis, consenting, prefix, route, route_on, rule, under};
 
@@ -197,7 +198,7 @@ fn a_protected_rule_that_has_lost_its_requests_blocks_no_rule() {
 }
 
 #[test]
-fn the_objects_of_level_7_protect_what_they_served() {
+fn the_converted_routes_of_an_earlier_release_protect_what_they_served() {
     let edge = protecting_orders();
     edge.put(
         "eu.blog",
@@ -213,7 +214,8 @@ fn the_objects_of_level_7_protect_what_they_served() {
             "sequence": {"hosts": {"eu.main": {"": 8}}, "matches": [[9]]},
             "ports": [{"gateway": "eu.main", "listener": "web", "ports": [80]}],
         });
-        assert!(edge.put_object("eu.old", &object).is_empty());
+        let converted = current_route(object.to_string().as_bytes()).unwrap();
+        assert!(edge.put_object("eu.old", &json!(converted)).is_empty());
         assert_eq!(edge.winner("GET /old/7", &[]), expected);
     }
 }
