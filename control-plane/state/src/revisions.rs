@@ -6,10 +6,17 @@ const EPOCH_SPAN: u64 = 1_000_000_000_000;
 /// Up to this epoch, revisions stay exact as numbers of JavaScript.
 const EPOCH_MAX: u64 = 9000;
 
-/// Returns the revision at which a backup continues in `epoch`. Clients may remember revisions that the backup lacks.
+/// More revisions than a cluster writes in a second, on average.
+const REVISIONS_PER_SECOND: u64 = 100;
+
+/// Returns the revision at which a backup continues in `epoch`, if it is restored at the Unix time `now_ms`.
+///
+/// Clients may remember revisions that the backup lacks. So may edges that have followed an earlier restore, which got the same
+/// epoch because no backup knows of it. The time puts this restore ahead of that one.
 #[must_use]
-pub fn restored_revision(backup: u64, epoch: u64) -> u64 {
-    backup.max(epoch.min(EPOCH_MAX).saturating_sub(1) * EPOCH_SPAN)
+pub fn restored_revision(backup: u64, epoch: u64, now_ms: u64) -> u64 {
+    let start_of_epoch = epoch.min(EPOCH_MAX).saturating_sub(1) * EPOCH_SPAN;
+    backup.max(start_of_epoch + now_ms.saturating_mul(REVISIONS_PER_SECOND) / 1000)
 }
 
 /// Returns whether a client's `revision` may belong to changes that a restore or recovery has lost.

@@ -292,6 +292,44 @@ fn an_edge_follows_a_restored_cluster_that_knows_nothing_of_newer_keys() -> anyh
 }
 
 #[test]
+fn an_edge_follows_the_second_of_two_restores_of_one_epoch() -> anyhow::Result<()> {
+    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+    let upstream = Upstream::start("kept")?;
+    let path = |name: &str| system.data_dir().join(name).display().to_string();
+    for name in ["first", "second"] {
+        let definition = keyless(name, &format!("/{name}"), upstream.address());
+        system.deploy(&format!("{name}.yaml"), &definition)?;
+        system.ok(&["cluster", "backup", "--to", &path(name)])?;
+    }
+    let ports = (system.address("control", 0, "grpc")?.port(), free_port()?);
+    system.kill("control-1")?;
+    let start_from = |backup: &str| {
+        let restored = restore(
+            &system,
+            &[&path(backup)],
+            &path("control-1/root.key"),
+            ports,
+        )?;
+        ensure!(restored.status.success(), "{restored:?}");
+        ExtraNode::start_as(&system, 7, ports)
+    };
+    let edge = system.edge(0)?;
+
+    let mistaken = start_from("first")?;
+    eventually("the edge to run the first backup", TEST_TIMEOUT, || {
+        Ok(http::get(edge, "/second")?.status == 404)
+    })?;
+    deploys(&system, &mistaken, "meanwhile", &upstream)?;
+    drop(mistaken);
+    fs::remove_dir_all(path("extra-7"))?;
+
+    let _node = start_from("second")?;
+    serves(&system, "/second")?;
+    ensure!(http::get(edge, "/meanwhile")?.status == 404);
+    Ok(())
+}
+
+#[test]
 fn edge_follows_recovered_survivor() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--nodes", "3", "--no-sample"])?;
     let upstream = Upstream::start("left")?;

@@ -12,6 +12,7 @@ use tidegate_consensus::{Refill, init_from_state};
 use tidegate_input::Progress;
 use tidegate_state::restored_revision;
 use tidegate_storage::StateDb;
+use tidegate_telemetry::clock::now_ms;
 use tidegate_view::RootPin;
 
 use super::{
@@ -93,7 +94,7 @@ pub(crate) async fn restore(mut arguments: RestoreArguments) -> anyhow::Result<(
     init_from_state(
         &config.data_dir,
         &member(&config),
-        restored_revision(index.revision, keyset.epoch),
+        restored_revision(index.revision, keyset.epoch, now_ms()),
         |tables: &mut Refill<'_>| fill(tables, &files, &index, &progress),
     )?;
     progress.set(index.chunks.len(), "checking the digest".to_owned());
