@@ -99,6 +99,49 @@ fn only_a_withdrawal_or_a_new_credential_passes_a_running_blocker() {
 }
 
 #[test]
+fn a_change_of_access_rules_passes_a_running_blocker() {
+    let addresses = |allowed: &[&str], denied: &[&str]| {
+        let configuration = json!({"whitelistIps": allowed, "blacklistIps": denied});
+        json!([{"policy": "ip-filtering", "configuration": configuration}])
+    };
+    let jwt = |secret: &str| {
+        let configuration = json!({"signature": "HMAC_HS256", "publicKeyResolver": "GIVEN_KEY", "resolverParameter": secret.repeat(32)});
+        json!({"type": "jwt", "configuration": configuration})
+    };
+    let user = |name: &str| json!({"username": name, "password": "secret"});
+    let mut running = shop(true);
+    running["flows"][0]["request"] = addresses(&["10.0.0.1", "10.0.0.2"], &["10.1.1.1"]);
+    running["plans"][0]["security"] = jwt("a");
+    running["plans"][1]["paths"] = json!(["/docs", "/health"]);
+    running["resources"] = json!([{
+        "name": "users", "type": "auth-provider-inline-resource",
+        "configuration": {"users": [user("bob"), user("eve")]},
+    }]);
+    let mut cluster = Cluster::default();
+    store(&mut cluster, running.clone());
+    for (pointer, value) in [
+        ("/resources/0/configuration/users", json!([user("bob")])),
+        ("/plans/0/security", jwt("b")),
+        ("/plans/1/paths", json!(["/health"])),
+        ("/flows/0/request", addresses(&["10.0.0.1"], &["10.1.1.1"])),
+        (
+            "/flows/0/request",
+            addresses(&["10.0.0.1", "10.0.0.2"], &["10.1.1.1", "10.2.2.2"]),
+        ),
+    ] {
+        let mut next = running.clone();
+        *next.pointer_mut(pointer).unwrap() = value;
+        assert_eq!(prepare(&cluster, &next).err(), None, "{pointer}");
+    }
+    let mut guarded = running.clone();
+    guarded["plans"][1]["flows"] = json!([{"request": addresses(&[], &["10.3.3.3"])}]);
+    assert_eq!(prepare(&cluster, &guarded).err(), None);
+
+    running["flows"][0]["response"] = json!([{"policy": "latency"}]);
+    assert!(prepare(&cluster, &running).is_err());
+}
+
+#[test]
 fn a_rollback_restores_a_blocker_which_is_then_reported() {
     let mut cluster = Cluster::default();
     store(&mut cluster, shop(true));

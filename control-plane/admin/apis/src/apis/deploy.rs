@@ -22,7 +22,9 @@ use super::definition::deployed_part;
 use crate::{
     assets::{Groups, References},
     deployments,
-    deployments::{StrategyChoice, object_bytes, restricted_definition, without_known},
+    deployments::{
+        StrategyChoice, exempting_definition, object_bytes, only_changes_access, without_known,
+    },
 };
 
 /// Prepares the deployment of the stored draft. The response data is the API ID.
@@ -196,9 +198,13 @@ pub(super) fn deployment_of(
     let mut reasons = tidegate_check::undeployable(&definition, &api);
     if !reasons.is_empty() {
         let earlier = match restored {
-            None => {
-                restricted_definition(groups.state, groups.environment, &record.id, &definition)?
-            }
+            None => exempting_definition(
+                groups.state,
+                groups.environment,
+                &record.id,
+                &definition,
+                only_changes_access,
+            )?,
             restored => restored,
         };
         if let Some(earlier) = earlier

@@ -70,7 +70,7 @@ pub(super) fn blockers(
     if !blockers.is_empty()
         && let Some(object) = newest_object(state, environment, &subject)?
         && let running = DeployedObject::of(&object).definition
-        && deployments::only_restricts(kind.kind(), running, &deployed_part(document))
+        && deployments::only_changes_access(kind.kind(), running, &deployed_part(document))
     {
         let known = tidegate_check::undeployable_asset(running, &parse_definition(kind, running)?);
         return Ok(deployments::without_known(blockers, known));

@@ -3,10 +3,15 @@
 //! A version that runs can have blockers, because it was deployed before their checks existed. They must not delay a rollback,
 //! the withdrawal of access or the replacement of a credential. Any other deployment has to correct them.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 use tidegate_control_admin_core::{AdminError, lookup};
-use tidegate_model::{Kind, Violation, schema::Secrecy};
-use tidegate_policies::secrets::visit_secrets;
+use tidegate_model::{
+    Kind, Violation,
+    lenient::Lenient as _,
+    outline::Part,
+    schema::{Secrecy, is_blank},
+};
+use tidegate_policies::{controls_access, secrets::visit_secrets};
 use tidegate_state::{ApiId, EnvironmentId, StateReader};
 
 /// The lists of an API in which each entry admits clients.
@@ -17,6 +22,9 @@ const ACCESS_LISTS: &[&str] = &[
     ".listeners.allow",
     ".listeners.allow.namespaces",
 ];
+
+/// The fields of a flow that have no effect without others.
+const FLOW_HEADER: &[&str] = &["id", "name", "enabled", "selectors"];
 
 /// Removes the `known` blockers of another version, each once.
 pub(crate) fn without_known(mut blockers: Vec<Violation>, known: Vec<Violation>) -> Vec<Violation> {
@@ -32,12 +40,13 @@ pub(crate) fn without_known(mut blockers: Vec<Violation>, known: Vec<Violation>)
     blockers
 }
 
-/// Returns the definition that an API runs, if deploying `next` would only withdraw access or replace credentials.
-pub fn restricted_definition(
+/// Returns the definition that an API runs, if it and `next` satisfy `is_exempt`.
+pub fn exempting_definition(
     state: &dyn StateReader,
     environment: &EnvironmentId,
     api: &ApiId,
     next: &Value,
+    is_exempt: fn(Kind, &Value, &Value) -> bool,
 ) -> Result<Option<Value>, AdminError> {
     // They differ during a rollout.
     let running = [
@@ -48,17 +57,72 @@ pub fn restricted_definition(
         .into_iter()
         .flatten()
         .map(|object| object.definition);
-    Ok(definitions.find(|definition| only_restricts(Kind::Api, definition, next)))
+    Ok(definitions.find(|definition| is_exempt(Kind::Api, definition, next)))
 }
 
 /// Returns whether the definition `next` differs from `running`, and only by withdrawn access or by its credentials.
-pub(crate) fn only_restricts(kind: Kind, running: &Value, next: &Value) -> bool {
+pub fn only_restricts(kind: Kind, running: &Value, next: &Value) -> bool {
     running != next
         && is_within(
             &without_credentials(kind, next),
             &without_credentials(kind, running),
             "",
         )
+}
+
+/// As [`only_restricts`], but the rules of access can change in any way, because their direction cannot always be told.
+///
+/// A change that admits more does no harm here: the blockers that it passes are running already.
+pub(crate) fn only_changes_access(kind: Kind, running: &Value, next: &Value) -> bool {
+    let remainder = |definition| without_access_rules(without_credentials(kind, definition));
+    running != next && is_within(&remainder(next), &remainder(running), "")
+}
+
+/// Removes the resources, which hold users and identity providers, the plans' paths and security settings, and the steps
+/// that control access.
+fn without_access_rules(mut definition: Value) -> Value {
+    let Value::Object(root) = &mut definition else {
+        return definition;
+    };
+    root.remove("resources");
+    remove_access_steps(root);
+    remove_access_flows(root);
+    let plans = root.get_mut("plans").and_then(Value::as_array_mut);
+    for plan in plans.into_iter().flatten().filter_map(Value::as_object_mut) {
+        plan.remove("paths");
+        if let Some(Value::Object(security)) = plan.get_mut("security") {
+            security.remove("configuration");
+        }
+        remove_access_flows(plan);
+    }
+    definition
+}
+
+/// Removes such steps from the flows of `owner`, and the flows that had nothing else.
+fn remove_access_flows(owner: &mut Map<String, Value>) {
+    if let Some(Value::Array(mut flows)) = owner.remove("flows") {
+        flows.retain_mut(|flow| {
+            flow.as_object_mut().is_none_or(|flow| {
+                remove_access_steps(flow);
+                flow.iter()
+                    .any(|(name, field)| !FLOW_HEADER.contains(&name.as_str()) && !is_blank(field))
+            })
+        });
+        owner.extend((!flows.is_empty()).then(|| ("flows".to_owned(), flows.into())));
+    }
+}
+
+/// Removes such steps from the lists in a flow or a shared policy group, and the lists that had nothing else.
+fn remove_access_steps(owner: &mut Map<String, Value>) {
+    owner.retain(|_name, field| {
+        let Value::Array(steps) = field else {
+            return true;
+        };
+        let removed = steps.extract_if(.., |step| {
+            Part::of(step).policy.is_some_and(controls_access)
+        });
+        removed.count() == 0 || !steps.is_empty()
+    });
 }
 
 /// Replaces each secret, encrypted property and key store by null.

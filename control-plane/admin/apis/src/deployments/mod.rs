@@ -12,7 +12,7 @@ mod subject;
 mod withdrawn;
 
 pub use self::{
-    exemptions::restricted_definition,
+    exemptions::{exempting_definition, only_restricts},
     feature_levels::FeatureLevels,
     history::historic_document,
     render::deployment,
@@ -23,7 +23,7 @@ pub use self::{
     withdrawn::require_not_withdrawn,
 };
 pub(crate) use self::{
-    exemptions::{only_restricts, without_known},
+    exemptions::{only_changes_access, without_known},
     history::{History, deployments},
     object::object_bytes,
     render::rejection,

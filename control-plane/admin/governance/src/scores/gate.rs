@@ -4,7 +4,7 @@
 use std::{fmt::Debug, sync::Arc};
 
 use futures::future::BoxFuture;
-use tidegate_control_admin_apis::deployments::restricted_definition;
+use tidegate_control_admin_apis::deployments::{exempting_definition, only_restricts};
 use tidegate_control_admin_core::{
     AdminError, CheckRule, PendingWrite, PreparedWrite, dry_run::after as state_after,
     environment_settings::EnvironmentSettings, error::Prerequisite, lookup, write::Notices,
@@ -84,7 +84,8 @@ fn enforce(
     for deploy in deployments {
         let api = lookup::api(&after, environment, &deploy.api_id)?.value;
         let definition = deployed_part(&lookup::document(&api)?);
-        if restricted_definition(state, environment, &api.id, &definition)?.is_some() {
+        if exempting_definition(state, environment, &api.id, &definition, only_restricts)?.is_some()
+        {
             continue;
         }
         match scorer.cached(&ScoreKey::of(&after, environment, &api, &rules)?) {
