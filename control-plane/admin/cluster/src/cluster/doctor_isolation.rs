@@ -187,7 +187,8 @@ fn unowned_assets(
     state: &dyn StateReader,
     environment: &EnvironmentId,
 ) -> Result<Vec<Finding>, AdminError> {
-    let (mut unspecified, mut findings) = (Vec::new(), Vec::new());
+    let mut unspecified = Vec::new();
+    let mut findings = Vec::new();
     if USERS
         .names(state, EnvironmentId::NONE, None, 1)?
         .items

@@ -44,7 +44,7 @@ pub(super) fn check(context: &CheckContext<'_>, found: &mut Vec<Finding>) -> Che
         FindingCode::NotDeployable,
         "these definitions keep running, but their next deployment is rejected",
         undeployable,
-        "run `tidegate lint` on each file, and correct the fields that it names",
+        "run `tidegate export --all DIR --format v2` and `tidegate lint --strict -f DIR`, and correct the fields that it names",
     ));
     found.extend(warning(
         FindingCode::StepMisplaced,
