@@ -195,27 +195,7 @@ pub(super) fn deployment_of(
         Ok(api) => api,
         Err(violations) => return reject(violations),
     };
-    let mut reasons = tidegate_check::undeployable(&definition, &api);
-    if !reasons.is_empty() {
-        let earlier = match restored {
-            None => exempting_definition(
-                groups.state,
-                groups.environment,
-                &record.id,
-                &definition,
-                only_changes_access,
-            )?,
-            restored => restored,
-        };
-        if let Some(earlier) = earlier
-            && let Ok(earlier_api) = Api::from_canonical(&earlier)
-        {
-            reasons = without_known(
-                reasons,
-                tidegate_check::undeployable(&earlier, &earlier_api),
-            );
-        }
-    }
+    let mut reasons = blockers(groups, record, &definition, &api, restored)?;
     let references = match groups.of_deployment(&api)? {
         Ok(references) => references,
         Err(missing) => {
@@ -260,6 +240,35 @@ pub(super) fn deployment_of(
             .map(|plan| plan.tags.iter().cloned().collect::<Vec<_>>().into())
             .collect(),
     }))
+}
+
+/// Returns what keeps edges from running a definition, except what the `restored` or an exempting definition has too.
+fn blockers(
+    groups: Groups<'_>,
+    record: &ApiRecord,
+    definition: &Value,
+    api: &Api,
+    restored: Option<Value>,
+) -> Result<Vec<Violation>, AdminError> {
+    let blockers = tidegate_check::undeployable(definition, api);
+    if blockers.is_empty() {
+        return Ok(blockers);
+    }
+    let earlier = match restored {
+        None => exempting_definition(
+            groups.state,
+            groups.environment,
+            &record.id,
+            definition,
+            only_changes_access,
+        )?,
+        restored => restored,
+    };
+    let known = earlier.and_then(|earlier| {
+        let api = Api::from_canonical(&earlier).ok()?;
+        Some(tidegate_check::undeployable(&earlier, &api))
+    });
+    Ok(without_known(blockers, known.unwrap_or_default()))
 }
 
 /// Returns the dynamic property source of an API, or the violations in its configuration.
