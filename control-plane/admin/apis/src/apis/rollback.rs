@@ -111,7 +111,7 @@ fn redeploy(
         let closed = checked
             .notices
             .iter()
-            .find(|one| one.code == NoticeCode::PlanStaysClosed);
+            .find(|notice| notice.code == NoticeCode::PlanStaysClosed);
         undeployable(found).at(closed.map_or("", |notice| &notice.message))
     })?;
     write.ops.push(
