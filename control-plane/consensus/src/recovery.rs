@@ -10,11 +10,12 @@ use std::{
 };
 
 use openraft::{EntryPayload, Membership, errors::MembershipError, impls::leader_id_adv::LeaderId};
-use tidegate_storage::{LogLimits, LogStore, Refill, StateDb};
+use tidegate_storage::{LogLimits, LogReader, LogStore, Refill, StateDb};
 
 use crate::{
     error::Error,
     options::Member,
+    state_machine::{BATCH_BYTES_MAX, commit_entries},
     types::{Entry, LogId, PeerNode, StoredMembership, Vote, decode, encode, mark},
 };
 
@@ -42,59 +43,68 @@ fn log_id(term: u64, node: u64, index: u64) -> LogId {
     LogId::new(leader, index)
 }
 
-/// Makes `node`, whose data is in `data_dir`, the only member of its cluster. Returns the index of
-/// the new membership entry.
+/// Applies the rest of the log. Returns the ID of the last entry, if there ever was one.
+fn apply_log(log: &LogReader, state: &StateDb) -> Result<Option<LogId>, Error> {
+    loop {
+        let applied: Option<LogId> = state
+            .applied()?
+            .map(|mark| decode(&mark.id).map_err(|error| recovery_error("applied log id", &error)))
+            .transpose()?;
+        let next = applied.map_or(0, |applied| applied.index + 1);
+        let mut entries: Vec<Entry> = Vec::new();
+        for (index, bytes) in log.entries(next..u64::MAX, BATCH_BYTES_MAX)? {
+            let entry = decode(&bytes);
+            entries.push(
+                entry.map_err(|error| recovery_error(&format!("log entry {index}"), &error))?,
+            );
+        }
+        match entries.first() {
+            None => return Ok(applied),
+            Some(first) if first.log_id.index != next => {
+                return Err(Error::Recover(format!("the log lacks entry {next}")));
+            }
+            Some(_) => {
+                commit_entries(state, &entries).map_err(|error| recovery_error("log", &error))?
+            }
+        };
+    }
+}
+
+/// Makes `node`, whose data is in `data_dir`, the only member of its cluster. Its log continues after the index `revision`, or
+/// after its last entry if that is later.
 ///
-/// The whole log is kept: committed and uncommitted entries cannot be told apart, and losing a
+/// The whole log is applied: committed and uncommitted entries cannot be told apart, and losing a
 /// committed one is worse than keeping an uncommitted one.
 ///
 /// # Errors
 /// Fails if the node is running, never belonged to a cluster, or its data is corrupt.
-pub fn force_sole_voter(data_dir: &Path, node: &Member) -> Result<u64, Error> {
+pub fn force_sole_voter(data_dir: &Path, node: &Member, revision: u64) -> Result<(), Error> {
     let mut log = LogStore::open(&data_dir.join("log"), LogLimits::default())?;
-    let applied = StateDb::open(&data_dir.join("state"))?.applied()?;
-    let reader = log.reader();
-    let vote: Option<Vote> = reader
+    let state = StateDb::open(&data_dir.join("state"))?;
+    let vote: Option<Vote> = log
+        .reader()
         .vote()
         .map(|bytes| decode(&bytes).map_err(|error| recovery_error("vote", &error)))
         .transpose()?;
-    let newest = match reader.last()? {
-        Some((index, bytes)) => {
-            let entry: Entry = decode(&bytes)
-                .map_err(|error| recovery_error(&format!("log entry {index}"), &error))?;
-            Some(entry.log_id)
-        }
-        None => None,
-    };
-    let in_state: Option<LogId> = applied
-        .as_ref()
-        .map(|mark| decode(&mark.id).map_err(|error| recovery_error("applied log id", &error)))
-        .transpose()?;
-    let Some(last) = newest.max(in_state) else {
+    let Some(last) = apply_log(&log.reader(), &state)? else {
         return Err(Error::Recover(
             "the data directory holds no data of a cluster".to_owned(),
         ));
     };
-    if newest < in_state
-        && let Some(applied) = applied
-    {
-        // The state is ahead of the log because a Raft snapshot was installed last.
-        log.purge(applied, Box::new(|| ()))?;
-    }
     let voted = vote.map_or(0, |vote| vote.leader_id().term);
     let term = voted.max(last.leader_id.term) + 1;
-    let index = last.index + 1;
-    let entry: Entry = openraft::Entry {
-        log_id: log_id(term, node.id, index),
+    let vote = encode(&Vote::new(term, node.id)).map_err(|error| recovery_error("vote", &error))?;
+    // A state whose log ID is from a term without a vote would count as corrupt. Dropping the log writes the vote.
+    log.save_vote(vote.into(), Box::new(|| ()))?;
+    drop(log);
+    let membership: Entry = openraft::Entry {
+        log_id: log_id(term, node.id, revision.max(last.index + 1)),
         payload: EntryPayload::Membership(sole_membership(node)?),
     };
-    let entry = encode(&entry).map_err(|error| recovery_error("membership", &error))?;
-    let vote = encode(&Vote::new(term, node.id)).map_err(|error| recovery_error("vote", &error))?;
-    log.append(index, vec![entry.into()], Box::new(|| ()))?;
-    log.save_vote(vote.into(), Box::new(|| ()))?;
-    // Flushes queued writes.
-    drop(log);
-    Ok(index)
+    // The next start finds the state ahead of the log, so it builds a Raft snapshot and purges the log.
+    commit_entries(&state, &[membership]).map_err(|error| recovery_error("membership", &error))?;
+    state.sync()?;
+    Ok(())
 }
 
 /// Initialises the empty `data_dir` with a state at log index `revision` and `node` as the only

@@ -34,7 +34,7 @@ use crate::{
 /// Maximum entries per batch, so that a long replay neither delays all replies nor fills memory.
 const BATCH_ENTRIES_MAX: usize = 512;
 /// Maximum transaction bytes per batch. Their writes take several times as much memory.
-const BATCH_BYTES_MAX: usize = 4 << 20;
+pub(crate) const BATCH_BYTES_MAX: usize = 4 << 20;
 /// Delay before retrying a Raft snapshot that did not fit, since each attempt may fill the free
 /// space in vain.
 const NO_SPACE_DELAY: Duration = Duration::from_secs(300);
@@ -48,6 +48,73 @@ pub struct AppliedBatch {
     pub events: Vec<Event>,
     /// `true` if the whole state was replaced, so derived data must be rebuilt.
     pub reset: bool,
+}
+
+/// The result of [`commit_entries`].
+pub(crate) struct Committed {
+    /// One for each entry that was consumed.
+    outcomes: Vec<Outcome>,
+    batch: AppliedBatch,
+    has_state_check: bool,
+}
+
+/// Applies and commits consecutive entries, stopping after the first state check.
+pub(crate) fn commit_entries(state: &StateDb, entries: &[Entry]) -> io::Result<Committed> {
+    let mut last = None;
+    let mut has_state_check = false;
+    // This is the only writer, so reads are stable without a snapshot.
+    let reader = ReadAhead::new(state);
+    let mut overlay = Overlay::new(&reader);
+    let mut membership = None;
+    let mut outcomes = Vec::with_capacity(entries.len());
+    let mut events = Vec::with_capacity(entries.len());
+    for entry in entries {
+        last = Some(&entry.log_id);
+        outcomes.push(match &entry.payload {
+            EntryPayload::Blank => Outcome::default(),
+            EntryPayload::Membership(changed) => {
+                let stored = StoredMembership::new(Some(entry.log_id), changed.clone());
+                membership = Some(encode(&stored).map_err(|error| corrupt("membership", &error))?);
+                Outcome::default()
+            }
+            EntryPayload::Normal(command) => {
+                let index = entry.log_id.index;
+                // A quorum accepted this entry. Skipping it would make this node diverge
+                // permanently.
+                let txn = Txn::decode(&command.0)
+                    .unwrap_or_else(|error| abort_process("decoding a log entry", &error));
+                let applied = apply(&overlay, index, &txn)
+                    .unwrap_or_else(|error| abort_process("applying a log entry", &error));
+                has_state_check = txn.ops.iter().any(|op| matches!(op, Op::CheckState(_)));
+                overlay.absorb(applied.writes);
+                events.extend(applied.events);
+                Outcome(applied.reply.encode().into())
+            }
+        });
+        if has_state_check {
+            break;
+        }
+    }
+    let last = last.ok_or_else(|| io::Error::other("an empty batch"))?;
+    let applied = mark(last).map_err(|error| corrupt("log id", &error))?;
+    let commit = Commit {
+        writes: &overlay.into_writes(),
+        applied: &applied,
+        membership: membership.as_deref(),
+    };
+    if let Err(error) = state.commit(commit) {
+        abort_process("writing the state", &error);
+    }
+    let batch = AppliedBatch {
+        index: applied.index,
+        events,
+        reset: false,
+    };
+    Ok(Committed {
+        outcomes,
+        batch,
+        has_state_check,
+    })
 }
 
 /// The replicated state of this node.
@@ -117,67 +184,15 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Applies and commits consecutive entries, stopping after the first state check. Returns one
-    /// outcome per entry consumed. Runs on the [`ApplyThread`].
+    /// Calls [`commit_entries`], and starts the state check that has ended the batch. Runs on the [`ApplyThread`].
     fn commit(&self, entries: &[Entry]) -> io::Result<(Vec<Outcome>, AppliedBatch)> {
-        let mut last = None;
-        let mut has_state_check = false;
-        // This is the only writer, so reads are stable without a snapshot.
-        let state = ReadAhead::new(&self.state);
-        let mut overlay = Overlay::new(&state);
-        let mut membership = None;
-        let mut outcomes = Vec::with_capacity(entries.len());
-        let mut events = Vec::with_capacity(entries.len());
-        for entry in entries {
-            last = Some(&entry.log_id);
-            outcomes.push(match &entry.payload {
-                EntryPayload::Blank => Outcome::default(),
-                EntryPayload::Membership(changed) => {
-                    let stored = StoredMembership::new(Some(entry.log_id), changed.clone());
-                    membership =
-                        Some(encode(&stored).map_err(|error| corrupt("membership", &error))?);
-                    Outcome::default()
-                }
-                EntryPayload::Normal(command) => {
-                    let index = entry.log_id.index;
-                    // A quorum accepted this entry. Skipping it would make this node diverge
-                    // permanently.
-                    let txn = Txn::decode(&command.0)
-                        .unwrap_or_else(|error| abort_process("decoding a log entry", &error));
-                    let applied = apply(&overlay, index, &txn)
-                        .unwrap_or_else(|error| abort_process("applying a log entry", &error));
-                    has_state_check = txn.ops.iter().any(|op| matches!(op, Op::CheckState(_)));
-                    overlay.absorb(applied.writes);
-                    events.extend(applied.events);
-                    Outcome(applied.reply.encode().into())
-                }
-            });
-            if has_state_check {
-                break;
-            }
-        }
-        let last = last.ok_or_else(|| io::Error::other("an empty batch"))?;
-        let applied = mark(last).map_err(|error| corrupt("log id", &error))?;
-        let commit = Commit {
-            writes: &overlay.into_writes(),
-            applied: &applied,
-            membership: membership.as_deref(),
-        };
-        if let Err(error) = self.state.commit(commit) {
-            abort_process("writing the state", &error);
-        }
-        if has_state_check {
+        let committed = commit_entries(&self.state, entries)?;
+        if committed.has_state_check {
+            let check = (committed.batch.index, self.state.snapshot());
             // Skip the check if the previous one is still running.
-            let _ = self.checks.try_send((applied.index, self.state.snapshot()));
+            let _ = self.checks.try_send(check);
         }
-        Ok((
-            outcomes,
-            AppliedBatch {
-                index: applied.index,
-                events,
-                reset: false,
-            },
-        ))
+        Ok((committed.outcomes, committed.batch))
     }
 
     /// Notifies waiting readers and event subscribers, if any.

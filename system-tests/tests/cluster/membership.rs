@@ -329,6 +329,45 @@ fn an_edge_follows_the_second_of_two_restores_of_one_epoch() -> anyhow::Result<(
     Ok(())
 }
 
+/// Makes the stopped node that had these `arguments` a cluster of its own, and returns the summary.
+fn recover(system: &System, arguments: &[String]) -> anyhow::Result<String> {
+    let settings = arguments
+        .iter()
+        .filter(|word| !word.contains("parent-bound"))
+        .skip(1);
+    let recovered = Command::new(control())
+        .args(["recover", "--force-new-cluster", "--root-key"])
+        .arg(system.data_dir().join("control-1/root.key"))
+        .args(settings)
+        .output()?;
+    ensure!(recovered.status.success(), "{recovered:?}");
+    Ok(String::from_utf8(recovered.stdout)?)
+}
+
+#[test]
+fn an_edge_follows_a_recovery_after_a_restore_of_the_same_epoch() -> anyhow::Result<()> {
+    let system = System::start(&TIDEGATE, &["--no-sample"])?;
+    let upstream = Upstream::start("kept")?;
+    let path = |name: &str| system.data_dir().join(name).display().to_string();
+    system.ok(&["cluster", "backup", "--to", &path("empty")])?;
+    system.deploy("late.yaml", &keyless("late", "/late", upstream.address()))?;
+    let ports = (system.address("control", 0, "grpc")?.port(), free_port()?);
+    let survivor = system.kill("control-1")?;
+    let root_key = path("control-1/root.key");
+    let restored = restore(&system, &[&path("empty")], &root_key, ports)?;
+    ensure!(restored.status.success(), "{restored:?}");
+    let mistaken = ExtraNode::start_as(&system, 7, ports)?;
+    let edge = system.edge(0)?;
+    eventually("the edge to run the backup", TEST_TIMEOUT, || {
+        Ok(http::get(edge, "/late")?.status == 404)
+    })?;
+    drop(mistaken);
+
+    recover(&system, survivor.arguments())?;
+    system.restart(&survivor)?;
+    serves(&system, "/late")
+}
+
 #[test]
 fn edge_follows_recovered_survivor() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--nodes", "3", "--no-sample"])?;
@@ -342,19 +381,7 @@ fn edge_follows_recovered_survivor() -> anyhow::Result<()> {
         .collect::<anyhow::Result<_>>()?;
     ensure!(http::get(system.edge(0)?, "/before")?.status == 200);
 
-    let settings = nodes[1].arguments();
-    let settings = settings
-        .iter()
-        .filter(|word| !word.contains("parent-bound"))
-        .skip(1);
-    let recovered = Command::new(control())
-        .args(["recover", "--force-new-cluster", "--root-key"])
-        .arg(system.data_dir().join("control-1/root.key"))
-        .args(settings)
-        .output()?;
-    let output_text = String::from_utf8_lossy(&recovered.stdout);
-    let errors = String::from_utf8_lossy(&recovered.stderr);
-    ensure!(recovered.status.success(), "{output_text}{errors}");
+    let output_text = recover(&system, nodes[1].arguments())?;
     ensure!(
         output_text.contains("epoch 2") && output_text.contains("node 1, node 3 left behind"),
         "{output_text}"
@@ -384,7 +411,14 @@ fn edge_follows_recovered_survivor() -> anyhow::Result<()> {
     })?;
     let status = system.json(&["cluster", "status"])?;
     ensure!(status["epoch"] == 2 && status["leaderId"] == 2, "{status}");
-    Ok(())
+
+    // Another survivor gets the same epoch, and has fewer entries.
+    system.kill("control-2")?;
+    recover(&system, nodes[2].arguments())?;
+    system.restart(&nodes[2])?;
+    eventually("the edge to follow the last recovery", TEST_TIMEOUT, || {
+        Ok(http::get(edge, "/after")?.status == 404)
+    })
 }
 
 #[test]

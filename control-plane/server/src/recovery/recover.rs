@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 use tidegate_consensus::force_sole_voter;
-use tidegate_state::query;
+use tidegate_state::{query, restored_revision};
 use tidegate_storage::StateDb;
+use tidegate_telemetry::clock::now_ms;
 
 use super::{
     cluster_key::KeyPaths,
@@ -51,15 +52,19 @@ pub(crate) async fn recover(arguments: RecoverArguments) -> anyhow::Result<()> {
     let key_paths = KeyPaths::check(&config, arguments.settings, arguments.config.as_deref())?;
     let local = LocalCluster::of(&config).await?;
     let state = StateDb::open(&tables).context("is the node still running? Stop it first")?;
-    new_epoch.keyset_after(&newest_keyset(&state)?)?;
+    let (keyset, _) = new_epoch.keyset_after(&newest_keyset(&state)?)?;
     local.trust.check(&state)?;
     check_level(query::feature_level(&state)?)?;
     drop(state);
     key_paths.install()?;
     let file = NodeFile::open(&config.data_dir, config.membership.node_id)?;
     file.begin_recovery(Recovery::Recover)?;
-    force_sole_voter(&config.data_dir, &node)
-        .context("is the node still running? Stop it first")?;
+    force_sole_voter(
+        &config.data_dir,
+        &node,
+        restored_revision(keyset.epoch, now_ms()),
+    )
+    .context("is the node still running? Stop it first")?;
     let recovered = start_new_epoch(&config, &file, local, &new_epoch).await?;
     print_summary(&recovered, &config)
 }

@@ -94,7 +94,7 @@ pub(crate) async fn restore(mut arguments: RestoreArguments) -> anyhow::Result<(
     init_from_state(
         &config.data_dir,
         &member(&config),
-        restored_revision(index.revision, keyset.epoch, now_ms()),
+        restored_revision(keyset.epoch, now_ms()).max(index.revision),
         |tables: &mut Refill<'_>| fill(tables, &files, &index, &progress),
     )?;
     progress.set(index.chunks.len(), "checking the digest".to_owned());

@@ -371,7 +371,7 @@ async fn one_survivor_becomes_the_cluster_and_the_others_are_left_behind() {
         cluster.stop(id).await;
     }
     let (dir, survivor) = (cluster.data_dir(2), cluster.members[1].clone());
-    once_released(|| force_sole_voter(&dir, &survivor)).await;
+    once_released(|| force_sole_voter(&dir, &survivor, 1_000_000)).await;
     cluster.restart(2).await;
     write(cluster.node(2), "after").await;
     assert!(cluster.node(2).has("before"));
@@ -390,6 +390,16 @@ async fn one_survivor_becomes_the_cluster_and_the_others_are_left_behind() {
     assert_eq!(evicted, Ok(EvictionReason::LeftBehind));
     assert_eq!(cluster.node(2).consensus.status().voters.len(), 1);
     write(cluster.node(2), "still-alone").await;
+    assert!(cluster.node(2).consensus.status().applied > 1_000_000);
+
+    // The log has a gap, which only a Raft snapshot bridges.
+    cluster.add(4).await;
+    let added = MemberChange::Add(cluster.members[3].clone());
+    change(&cluster, 2, added).await.unwrap();
+    until("the learner to have everything", || {
+        (cluster.node(4).has("before") && cluster.node(4).has("after")).then_some(())
+    })
+    .await;
     cluster.finish().await;
 }
 
