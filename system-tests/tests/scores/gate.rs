@@ -47,3 +47,52 @@ fn no_node_deploys_an_api_below_the_minimum_score() -> anyhow::Result<()> {
     admin.ok("deploy Shop")?;
     Ok(())
 }
+
+#[test]
+fn a_change_of_access_passes_below_the_minimum_unless_it_lowers_the_score() -> anyhow::Result<()> {
+    let system = System::start(&TIDEGATE, &["--edges", "0", "--no-sample"])?;
+    let admin = Caller::admin(&system)?;
+    let shop = |allowed: &[&str], users: &[&str], secret: &str| {
+        let users: Vec<_> = users
+            .iter()
+            .map(|name| json!({"username": name, "password": "secret"}))
+            .collect();
+        let key = json!({"signature": "HMAC_HS256", "publicKeyResolver": "GIVEN_KEY", "resolverParameter": secret.repeat(32)});
+        let spec = json!({
+            "type": "proxy", "apiVersion": "1",
+            "listeners": [{"type": "http", "paths": [{"path": "/shop"}], "entrypoints": [{"type": "http-proxy"}]}],
+            "endpointGroups": [{
+                "name": "g", "type": "http-proxy",
+                "endpoints": [{"name": "e", "type": "http-proxy", "configuration": {"target": "http://127.0.0.1:9"}}],
+            }],
+            "resources": [{"name": "users", "type": "auth-provider-inline-resource", "configuration": {"users": users}}],
+            "flows": [{"request": [{"policy": "ip-filtering", "configuration": {"whitelistIps": allowed}}]}],
+            "plans": [{"name": "Tokens", "status": "published", "security": {"type": "jwt", "configuration": key}}],
+        });
+        manifest("Api", "Shop", &spec)
+    };
+    let rules = "rules:
+  private-only:
+    severity: error
+    given: $..whitelistIps[*]
+    then: {function: pattern, functionOptions: {match: '^10[.]'}}
+";
+    let ruleset = json!({"payload": rules, "format": "gravitee-proxy"});
+    let running = shop(&["10.0.0.1", "10.0.0.2"], &["bob", "eve"], "a");
+    admin.apply(
+        &(running + &manifest("Ruleset", "private", &ruleset)),
+        "--deploy",
+    )?;
+    admin.ok("environment update DEFAULT --minimum-score 100")?;
+    admin.fails("deploy Shop", "deploys only from 100 %")?;
+
+    for next in [
+        shop(&["10.0.0.1"], &["bob", "eve"], "a"),
+        shop(&["10.0.0.1"], &["bob"], "a"),
+        shop(&["10.0.0.1"], &["bob"], "b"),
+    ] {
+        admin.apply(&next, "--deploy")?;
+    }
+    let opened = admin.apply_line(&shop(&["0.0.0.0/0"], &["bob"], "b"))?;
+    admin.fails(&format!("{opened} --deploy"), "deploys only from 100 %")
+}

@@ -137,7 +137,10 @@ fn the_pages_inside_an_export_are_scored_unless_they_are_broken() -> anyhow::Res
         String::from_utf8_lossy(&output.stderr).contains("page Broken is not scored"),
         "{output:?}"
     );
-    Ok(())
+    let lenient = "score --api Shop --fail-severity error";
+    admin.apply(&api("Shop", &format!("  pages: [{}]\n", pages[1])), "")?;
+    admin.ok(lenient)?;
+    admin.fails(&format!("{lenient} --strict"), "cannot be scored")
 }
 
 #[test]

@@ -260,3 +260,50 @@ fn serialised<T: serde::Serialize>(object: &T) -> Result<Bytes, AdminError> {
         .map_err(|error| AdminError::Internal(format!("cannot serialise an object: {error}")))
         .and_then(|value| to_bytes(&value))
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tidegate_control_admin_core::testing::{Cluster, ENV};
+    use tidegate_state::op::PutAsset;
+
+    use super::*;
+
+    #[test]
+    fn only_a_change_of_access_passes_the_running_blocker_of_an_asset() {
+        let kind = AssetKind::SharedPolicyGroup;
+        let group = |allowed: &[&str], delay: u32| {
+            json!({"name": "office", "apiType": "proxy", "phase": "request", "steps": [
+                {"policy": "ip-filtering", "configuration": {"whitelistIps": allowed}},
+                {"policy": "latency", "configuration": {"time": delay}},
+                {"policy": "unheard-of"},
+            ]})
+        };
+        let running = group(&["10.0.0.1", "10.0.0.2"], 1);
+        let record = AssetRecord {
+            kind: stored_kind(kind).into(),
+            id: "office".to_owned(),
+            name: "office".to_owned(),
+            document: to_bytes(&running).unwrap(),
+            ..AssetRecord::default()
+        };
+        let mut cluster = Cluster::default();
+        cluster.write(PutAsset {
+            environment: ENV.to_owned(),
+            record: record.clone(),
+        });
+        let count = |cluster: &Cluster, document: &Value| {
+            let asset = parse_definition(kind, document).unwrap();
+            let found = blockers(&cluster.state, ENV, "office", &asset, document);
+            found.unwrap().len()
+        };
+        assert_eq!(count(&cluster, &group(&["10.0.0.1"], 1)), 1);
+
+        let asset = parse_definition(kind, &running).unwrap();
+        let annotation = DeploymentAnnotation::default();
+        let op = deployment(&cluster.state, ENV, &record, &asset, &running, &annotation);
+        cluster.write(op.unwrap());
+        assert_eq!(count(&cluster, &group(&["10.0.0.1"], 1)), 0);
+        assert_eq!(count(&cluster, &group(&["10.0.0.1"], 2)), 1);
+    }
+}

@@ -71,9 +71,7 @@ pub fn only_restricts(kind: Kind, running: &Value, next: &Value) -> bool {
 }
 
 /// As [`only_restricts`], but the rules of access can change in any way, because their direction cannot always be told.
-///
-/// A change that admits more does no harm here: the blockers that it passes are running already.
-pub(crate) fn only_changes_access(kind: Kind, running: &Value, next: &Value) -> bool {
+pub fn only_changes_access(kind: Kind, running: &Value, next: &Value) -> bool {
     let remainder = |definition| without_access_rules(without_credentials(kind, definition));
     running != next && is_within(&remainder(next), &remainder(running), "")
 }

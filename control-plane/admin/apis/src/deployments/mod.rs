@@ -11,8 +11,16 @@ mod strategy;
 mod subject;
 mod withdrawn;
 
+pub(crate) use self::{
+    exemptions::without_known,
+    history::{History, deployments},
+    object::object_bytes,
+    render::rejection,
+    strategy::{stage_asset, withdrawn_keyless_plans},
+    withdrawn::ACTOR,
+};
 pub use self::{
-    exemptions::{exempting_definition, only_restricts},
+    exemptions::{exempting_definition, only_changes_access, only_restricts},
     feature_levels::FeatureLevels,
     history::historic_document,
     render::deployment,
@@ -21,12 +29,4 @@ pub use self::{
     strategy::{StrategyChoice, has_default_strategy, stage},
     subject::Named,
     withdrawn::require_not_withdrawn,
-};
-pub(crate) use self::{
-    exemptions::{only_changes_access, without_known},
-    history::{History, deployments},
-    object::object_bytes,
-    render::rejection,
-    strategy::{stage_asset, withdrawn_keyless_plans},
-    withdrawn::ACTOR,
 };

@@ -1,20 +1,24 @@
 //! Keeps APIs below the minimum score of their environment from being deployed. It looks at operations, so it covers
 //! every method that deploys.
 
-use std::{fmt::Debug, sync::Arc};
+use std::{collections::BTreeSet, fmt::Debug, sync::Arc};
 
 use futures::future::BoxFuture;
-use tidegate_control_admin_apis::deployments::{exempting_definition, only_restricts};
+use tidegate_control_admin_apis::{
+    apis::restored,
+    deployments::{exempting_definition, only_changes_access, only_restricts},
+};
 use tidegate_control_admin_core::{
-    AdminError, CheckRule, PendingWrite, PreparedWrite, dry_run::after as state_after,
-    environment_settings::EnvironmentSettings, error::Prerequisite, lookup, write::Notices,
+    AdminError, CheckRule, PendingWrite, PreparedWrite, document_text::to_bytes,
+    dry_run::after as state_after, environment_settings::EnvironmentSettings, error::Prerequisite,
+    lookup, write::Notices,
 };
 use tidegate_control_credentials::Deadline;
 use tidegate_control_rights::{ENVIRONMENTS, decode};
 use tidegate_control_score::{Job, Rules, ScoreKey, Scorer, ScorerError};
 use tidegate_model::{ErrorCode, access::minimum_score, deployed_part::deployed_part};
 use tidegate_proto::admin::v1::ScoreReport;
-use tidegate_state::{Op, StateReader};
+use tidegate_state::{ApiRecord, EnvironmentId, Op, StateReader};
 use tokio::time::timeout;
 
 /// The documents that a write holds while it waits for their scores. It is prepared again for more.
@@ -46,6 +50,7 @@ impl Prerequisite for Unscored {
 
 /// Rejects a write that deploys an API with too low a score. The pages, rulesets and settings of the same write count.
 /// A rollback passes, and so does a deployment that only withdraws access or replaces a credential, because those end incidents.
+/// Other changes of access rules may be withdrawals too, so they pass unless they lower the score of what runs.
 ///
 /// Reads have few threads, so this only looks scores up. It defers the write for missing ones.
 fn enforce(
@@ -65,51 +70,75 @@ fn enforce(
     let Some(environment) = deployments.first().map(|deploy| &deploy.environment) else {
         return Ok(());
     };
-    let written = write.ops.iter().find_map(|op| match op {
-        Op::PutDocument(put) if put.kind == ENVIRONMENTS.kind && put.record.id == *environment => {
-            Some(&put.record)
-        }
-        _ => None,
-    });
-    let minimum = match written {
-        Some(settings) => minimum_score(&decode(settings)?),
-        None => EnvironmentSettings::read(state, environment)?.minimum_score(),
-    };
+    let minimum = minimum_after(state, environment, write)?;
     if minimum == 0 {
         return Ok(());
     }
     let after = state_after(state, write)?;
     let rules = Arc::new(Rules::read(&after, environment)?);
-    let (mut unscored, mut bytes) = (Vec::new(), 0);
+    let mut unscored = Vec::new();
+    let mut bytes = 0;
+    let mut score_of = |api: &ApiRecord| -> Result<_, AdminError> {
+        let summary = scorer.cached(&ScoreKey::of(&after, environment, api, &rules)?);
+        if summary.is_none() && bytes < UNSCORED_BYTES_MAX {
+            let job = Job::read(&after, environment, api.clone(), Arc::clone(&rules))?;
+            bytes += job.bytes();
+            unscored.push(job);
+        }
+        Ok(summary.map(|summary| summary.score))
+    };
     for deploy in deployments {
         let api = lookup::api(&after, environment, &deploy.api_id)?.value;
-        let definition = deployed_part(&lookup::document(&api)?);
-        if exempting_definition(state, environment, &api.id, &definition, only_restricts)?.is_some()
-        {
+        let draft = lookup::document(&api)?;
+        let next = deployed_part(&draft);
+        let running_if =
+            |is_exempt| exempting_definition(state, environment, &api.id, &next, is_exempt);
+        if running_if(only_restricts)?.is_some() {
             continue;
         }
-        match scorer.cached(&ScoreKey::of(&after, environment, &api, &rules)?) {
-            Some(summary) if summary.score < minimum => {
-                let message = format!(
-                    "API {:?} has a score of {} %, and environment {environment:?} deploys only from {minimum} %: \
-                     store it without deploying, and list its findings with `tidegate score --api`",
-                    api.name, summary.score
-                );
-                return Err(AdminError::precondition(ErrorCode::ScoreTooLow, message));
+        let Some(score) = score_of(&api)?.filter(|score| *score < minimum) else {
+            continue;
+        };
+        if let Some(running) = running_if(only_changes_access)? {
+            let (document, _) = restored(&draft, &running, &BTreeSet::new());
+            let running = ApiRecord {
+                document: to_bytes(&document)?,
+                ..api.clone()
+            };
+            if score_of(&running)?.is_none_or(|running_score| running_score <= score) {
+                continue;
             }
-            None if bytes < UNSCORED_BYTES_MAX => {
-                let job = Job::read(&after, environment, api, Arc::clone(&rules))?;
-                bytes += job.bytes();
-                unscored.push(job);
-            }
-            _ => {}
         }
+        let message = format!(
+            "API {:?} has a score of {score} %, and environment {environment:?} deploys only from {minimum} %: \
+             store it without deploying, and list its findings with `tidegate score --api`",
+            api.name
+        );
+        return Err(AdminError::precondition(ErrorCode::ScoreTooLow, message));
     }
     if unscored.is_empty() {
         return Ok(());
     }
     let scoring = Unscored(scorer.clone(), unscored);
     Err(AdminError::Deferred(Box::new(scoring)))
+}
+
+/// Returns the minimum score of an environment, which `write` may change.
+fn minimum_after(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    write: &PreparedWrite,
+) -> Result<u32, AdminError> {
+    let written = write.ops.iter().find_map(|op| match op {
+        Op::PutDocument(put) if put.kind == ENVIRONMENTS.kind && put.record.id == *environment => {
+            Some(&put.record)
+        }
+        _ => None,
+    });
+    Ok(match written {
+        Some(settings) => minimum_score(&decode(settings)?),
+        None => EnvironmentSettings::read(state, environment)?.minimum_score(),
+    })
 }
 
 /// Scores an API, or fails shortly before the deadline so that the caller learns the reason.
