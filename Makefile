@@ -4,7 +4,7 @@
 # Tests start servers that Debian installs there, and only root has these directories in its PATH.
 export PATH := $(PATH):/usr/sbin:/sbin
 lint_tools = ruff shellcheck cargo-deny mdbook lychee
-test_tools = nextest schemathesis spyne consul kafka brokers mailpit oidc-provider ai-sdks pebble vault kubernetes helm yaml-language-server
+test_tools = nextest spyne consul kafka brokers mailpit oidc-provider ai-sdks pebble vault kubernetes helm yaml-language-server
 console = TIDEGATE_BIN=$$(realpath $${CARGO_TARGET_DIR:-target})/debug/tidegate $(1) sh tools/console.sh
 # `$(step) NAME COMMAND` records the result and time of a command for the report that ends a target.
 step = sh tools/step.sh
@@ -79,7 +79,7 @@ check: setup ## Check format and Clippy, and run the tests that start no program
 	@cargo xtask report
 
 # The tools that tests start are downloaded during the build.
-test: setup console ## Run all tests; FILTER= runs only the Rust tests whose names contain it
+test: setup console ## Run all tests but those of peers and chaos; FILTER= runs only the Rust tests whose names contain it
 ifdef FILTER
 	cargo build --locked --workspace $(programs)
 	$(run_tests) $(filtered_targets) --status-level pass -- '$(FILTER)'
@@ -92,10 +92,10 @@ else
 	@cargo xtask report
 endif
 
-peers: setup build ## Run the tests with slow third-party programs: restarts of brokers, comparisons of Kafka clients and their own suites, grpcurl, the example gRPC clients, the Collector, Envoy, oauth2-proxy, Artemis, Keycloak, Kroxylicious, OpenSearch, OpenTofu, Pebble, Spectral, the pods of the Helm chart, ingress2gateway, existing applications, Gravitee, the Python and Go SDKs of LLM providers, llama.cpp and the MCP conformance suite; check rustdoc
+peers: setup build ## Run the slow tests, most of them with third-party programs or a browser; compare with Gravitee; check rustdoc
 	grpcurl=$$(sh tools/install.sh grpcurl) && collector=$$(sh tools/install.sh collector) && \
 		spectral=$$(sh tools/install.sh spectral) && PATH="$${grpcurl%/*}:$${collector%/*}:$$PATH" SPECTRAL=$$spectral \
-		$(step) peers $(run_tests) --tests --profile peers --run-ignored only --test-threads 2 --status-level pass
+		$(step) peers $(run_tests) --tests --profile peers --run-ignored only --test-threads 3 --status-level pass
 	$(call console,$(step) 'console peers') peers
 	$(step) 'test the comparison' python3 -B -m unittest discover --quiet --start-directory gravitee-comparison
 	@sh tools/install.sh gravitee >/dev/null

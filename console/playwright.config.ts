@@ -18,8 +18,8 @@ export default defineConfig({
     contextOptions: { reducedMotion: "reduce" },
   },
   projects: [
-    { name: "tests", testMatch: "*.spec.ts", grepInvert: /@peers/ },
-    { name: "peers", testMatch: "*.spec.ts", grep: /@peers/ },
+    { name: "tests", testMatch: "*.spec.ts", grep: /@smoke/ },
+    { name: "peers", testMatch: "*.spec.ts", grepInvert: /@smoke/ },
     { name: "screenshots", testMatch: "*.shots.ts" },
     { name: "benchmarks", testMatch: "*.bench.ts" },
   ],

@@ -98,7 +98,10 @@ test("an administrator creates a user, a group and a role, and finds them in the
   await expect(page.getByRole("dialog")).toContainText("The chain is intact");
 });
 
-test("a restricted user sees one API, cannot change it, and manages their own account", async ({ page, system }) => {
+test("a restricted user sees one API, cannot change it, and manages their own account @smoke", async ({
+  page,
+  system,
+}) => {
   await system.apply([system.api("granted"), system.api("withheld")], "--deploy");
   await system.user("linus", "--api granted");
   await openAs(page, system.url(), "linus");

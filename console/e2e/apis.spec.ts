@@ -18,7 +18,7 @@ async function save(page: Page): Promise<void> {
   await expect(page.getByRole("region", { name: "Unsaved changes" })).toBeHidden();
 }
 
-test("one form creates a proxy API that serves requests", async ({ page, system }) => {
+test("one form creates a proxy API that serves requests @smoke", async ({ page, system }) => {
   const name = "<img src=x onerror=alert(1)>";
   await page.goto(system.url("new-api"));
   await field(page, "Name").fill("Echo");

@@ -1,6 +1,6 @@
 import { expect, expectAccessible, test } from "./fixtures";
 
-test("the overview, an edge, the cluster and a counter show the real state", async ({ page, system }) => {
+test("the overview, an edge, the cluster and a counter show the real state @smoke", async ({ page, system }) => {
   const healthCheck = {
     type: "http-health-check",
     configuration: {

@@ -10,7 +10,7 @@ function version(value: string): object {
   return { flows: [{ name: "version", response: [{ policy: "transform-headers", configuration }] }] };
 }
 
-test("deploys with a diff, compares, rolls back, restores and stops", async ({ page, system }) => {
+test("deploys with a diff, compares, rolls back, restores and stops @smoke", async ({ page, system }) => {
   const served = async () => (await system.call("/releases")).headers.get("X-Version");
   const [dialog, banner] = [page.getByRole("dialog"), page.getByRole("region", { name: "Release state" })];
   await system.apply([system.api("releases", version("apple"))], "--deploy", "--wait");
@@ -124,7 +124,10 @@ test("deploy, roll back and promote say beforehand what they will do", async ({ 
   expect(await system.run(["export", "announced copy", "-e", "promoted"])).toMatch(/announced-copy.*rate-limit/s);
 });
 
-test("a breaking change needs consent, and a failed preview does not prevent a stop", async ({ page, system }) => {
+test("a breaking change needs consent, and a failed preview does not prevent a stop @smoke", async ({
+  page,
+  system,
+}) => {
   const dialog = page.getByRole("dialog");
   const listeners = [{ type: "http", paths: [{ path: "/relocated" }], entrypoints: [{ type: "http-proxy" }] }];
   await system.apply([system.api("moving")], "--deploy", "--wait");

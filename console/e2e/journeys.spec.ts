@@ -131,7 +131,7 @@ async function register(page: Page, mail: Mail, journey: Journey): Promise<void>
   await journey.click(button(page, "Create account"));
 }
 
-test("a publisher needs at most 15 clicks for a protected API, and a visitor 10 for the first call", async ({
+test("a publisher needs at most 15 clicks for a protected API, and a visitor 10 for the first call @smoke", async ({
   page,
   fresh: { system, mail },
   secondRegion,

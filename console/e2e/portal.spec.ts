@@ -134,7 +134,7 @@ test("a consumer finds an API, reads it, accepts its terms, gets approved, and c
   await subscribeWithoutApproval(page, system);
 });
 
-test("on the portal's own port, Kafka's clients get properties that work @peers", async ({ page }, { outputDir }) => {
+test("on the portal's own port, Kafka's clients get properties that work", async ({ page }, { outputDir }) => {
   test.slow();
   const [[port], settings] = [await freePorts(1), join(outputDir, "node.toml")];
   await mkdir(outputDir, { recursive: true });
@@ -245,7 +245,7 @@ function untrustedPages(api: string, remote: string): object[] {
 test.describe("without the content security policy, which would hide a fault", () => {
   test.use({ bypassCSP: true });
 
-  test("pages run no script and load nothing from elsewhere, and hidden ones are not found", async ({
+  test("pages run no script and load nothing from elsewhere, and hidden ones are not found @smoke", async ({
     page,
     system,
   }) => {

@@ -91,7 +91,7 @@ test("a new cache step can be deployed", async ({ page, system }) => {
   await system.run("deploy publishing-cached --wait");
 });
 
-test("a Kafka API with a key, an ACL and a quota @peers", async ({ page }) => {
+test("a Kafka API with a key, an ACL and a quota", async ({ page }) => {
   test.slow();
   // The API takes the edge's only port for Kafka.
   const system = await System.start("--no-sample");

@@ -8,7 +8,10 @@ const FIRST_LOAD_BYTES_MAX = 300_000;
 const description = (page: Page) => page.getByLabel("Description", { exact: true });
 const save = (page: Page) => page.getByRole("button", { name: "Save", exact: true }).click();
 
-test("the printed link opens the overview within the size budget, and asks no other host", async ({ page, system }) => {
+test("the printed link opens the overview within the size budget, and asks no other host @smoke", async ({
+  page,
+  system,
+}) => {
   const sizes: Promise<number>[] = [];
   const origins = new Set<string>();
   page.on("request", (request) => origins.add(new URL(request.url()).origin));
@@ -25,7 +28,7 @@ test("the printed link opens the overview within the size budget, and asks no ot
   expect([...origins]).toEqual([new URL(system.url()).origin]);
 });
 
-test("a user logs in at a deep link, moves by keyboard, and logs out", async ({ page, system }) => {
+test("a user logs in at a deep link, moves by keyboard, and logs out @smoke", async ({ page, system }) => {
   await system.user("shell-ada", "--api Echo --role OWNER");
   await page.context().clearCookies();
   await page.goto(system.url("apis/Echo/plans"));

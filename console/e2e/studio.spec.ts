@@ -20,7 +20,7 @@ async function tabTo(page: Page, label: string): Promise<void> {
   await expect(focused).toBeVisible();
 }
 
-test("steps are added by keyboard, reordered, debugged and deployed", async ({ page, system }) => {
+test("steps are added by keyboard, reordered, debugged and deployed @smoke", async ({ page, system }) => {
   const flows = [{ name: "Stamps", response: [{ ...setHeader("Old", "old"), "x-note": "kept" }] }];
   await system.apply([system.api("studio", { flows })]);
   await page.goto(system.url("apis/studio/policies"));

@@ -170,7 +170,7 @@ test("asks before a transfer that may lock the client out", async ({ page, syste
   expect(await system.run("subscription list --app tiered-shop")).toContain("Strict");
 });
 
-test("a publisher approves another team's subscription without seeing its key", async ({ page, system }) => {
+test("a publisher approves another team's subscription without seeing its key @smoke", async ({ page, system }) => {
   const plans = [{ name: "Gold", security: { type: "api-key" }, status: "published", validation: "manual" }];
   await system.apply([system.api("vetted", { plans })], "--deploy");
   await system.run("app create vetted-shop");

@@ -80,6 +80,7 @@ fn run_commands(fixture: &Fixture, commands: &str) -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "runs the SDKs for each example: make peers"]
 fn models_are_served_as_written() -> anyhow::Result<()> {
     let server = serve("llm-server.mjs", &[])?;
     let target = url(&server, "/v1");
@@ -117,6 +118,7 @@ fn models_are_served_as_written() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "runs the SDKs for each example: make peers"]
 fn tools_are_served_as_written() -> anyhow::Result<()> {
     let server = serve("mcp-server.mjs", &[])?;
     let fixture = Fixture::start()?;

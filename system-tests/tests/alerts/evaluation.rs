@@ -140,6 +140,7 @@ fn an_alert_fires_once_and_resolves_once_across_a_killed_leader() -> anyhow::Res
 }
 
 #[test]
+#[ignore = "waits for alerts: make peers"]
 fn a_silent_edge_is_offline_and_makes_its_traffic_unknown() -> anyhow::Result<()> {
     let upstream = Upstream::start("ok")?;
     let callback = Callback::start(|_| Reply::Status(200))?;

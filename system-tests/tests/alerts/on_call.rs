@@ -48,6 +48,7 @@ fn leader(system: &System) -> anyhow::Result<String> {
 }
 
 #[test]
+#[ignore = "waits for alerts: make peers"]
 fn an_error_alert_fires_in_time_with_an_edge_stopped_and_the_leader_killed() -> anyhow::Result<()> {
     fires_without(|system| {
         system.signal("edge-2", Signal::SIGTERM)?;
@@ -76,6 +77,7 @@ fn an_error_alert_fires_in_time_with_an_edge_killed_and_a_node_removed() -> anyh
 }
 
 #[test]
+#[ignore = "waits for alerts: make peers"]
 fn a_regional_alert_sees_its_region_alone_and_a_muted_one_is_not_sent() -> anyhow::Result<()> {
     let callback = Callback::start(|_| Reply::Status(200))?;
     let system = System::start(&TIDEGATE, &["--no-sample", "--edges", "0"])?;
@@ -153,6 +155,7 @@ fn example(origin: &str, callback: &Callback) -> anyhow::Result<String> {
 }
 
 #[test]
+#[ignore = "waits for alerts: make peers"]
 fn the_examples_for_slack_and_pagerduty_send_what_these_expect() -> anyhow::Result<()> {
     let callback = Callback::start(|_| Reply::Status(202))?;
     let system = System::start(&TIDEGATE, &["--no-sample"])?;

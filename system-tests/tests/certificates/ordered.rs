@@ -19,6 +19,7 @@ use crate::{
 };
 
 #[test]
+#[ignore = "orders certificates from Pebble: make peers"]
 fn any_edge_meets_the_challenge_and_a_renewal_fails_no_request() -> anyhow::Result<()> {
     let (system, upstream) = (
         System::start(&TIDEGATE, &["--no-sample"])?,
@@ -65,6 +66,7 @@ fn any_edge_meets_the_challenge_and_a_renewal_fails_no_request() -> anyhow::Resu
 }
 
 #[test]
+#[ignore = "orders certificates from Pebble: make peers"]
 fn a_failing_order_is_reported_and_a_wildcard_is_issued_once_dns_updates_work() -> anyhow::Result<()>
 {
     let system = System::start(&TIDEGATE, &["--no-sample"])?;

@@ -156,6 +156,7 @@ fn await_node(system: &System, node: u64) -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "waits for the timeouts of a cluster: make peers"]
 fn commands_fail_promptly_without_quorum() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--nodes", "3", "--edges", "0", "--no-sample"])?;
     let leader = leader(&system)?;

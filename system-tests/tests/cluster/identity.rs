@@ -39,6 +39,7 @@ fn deploy(system: &System, name: &str, upstream: &Upstream, edges: &[usize]) -> 
 }
 
 #[test]
+#[ignore = "waits for the timeouts of a cluster: make peers"]
 fn certificates_renew_without_disruption() -> anyhow::Result<()> {
     let life = format!("{LIFE_SECONDS}s");
     let life = [("TIDEGATE_CERTIFICATE_LIFETIME", life.as_str())];

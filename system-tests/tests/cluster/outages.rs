@@ -37,6 +37,7 @@ fn an_edge_without_its_data_returns_while_a_node_is_away() -> anyhow::Result<()>
 }
 
 #[test]
+#[ignore = "waits for the timeouts of a cluster: make peers"]
 fn a_watch_ends_when_its_node_has_lost_the_others() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--nodes", "3", "--edges", "0", "--no-sample"])?;
     let authorities = Certificate::from_pem(fs::read(system.data_dir().join("pki/ca.pem"))?);

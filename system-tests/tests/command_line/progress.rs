@@ -52,6 +52,7 @@ fn words(line: &str) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_terminal_shows_the_progress_of_rollout_import_backup_and_restore() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample"])?;
     let upstream = Upstream::start("orders")?;
@@ -93,6 +94,7 @@ fn a_terminal_shows_the_progress_of_rollout_import_backup_and_restore() -> anyho
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn rollout_commands_report_each_step_and_the_ending() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--edges", "2", "--no-sample"])?;
     let (old, new) = (Upstream::start("old")?, Upstream::start("new")?);

@@ -11,6 +11,7 @@ use tidegate_testkit::System;
 const DETERMINISTIC: &str = "--generation-deterministic";
 
 #[test]
+#[ignore = "runs Schemathesis: make peers"]
 fn operations_conform_to_the_document() -> anyhow::Result<()> {
     // The coverage phase, which tries every boundary value, takes most of a full run.
     let sample = [

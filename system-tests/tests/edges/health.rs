@@ -162,6 +162,7 @@ fn check(status: &Value) -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "waits for the timeouts of a cluster: make peers"]
 fn every_node_names_each_broken_api_with_its_region_and_cause() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--no-sample", "--nodes", "3", "--edges", "0"])?;
     let grant = bundle(&system, "relay", &["--relays"])?;

@@ -172,6 +172,7 @@ fn relaying_requires_relay_token() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "waits for the timeouts of a cluster: make peers"]
 fn an_edge_that_reaches_only_its_relay_is_counted_and_named_when_that_is_gone() -> anyhow::Result<()>
 {
     // The system only runs the edges. Their node announces an address on which it does not listen.

@@ -94,6 +94,7 @@ fn start() -> anyhow::Result<(System, impl Fn() -> anyhow::Result<TlsClient>)> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_rollout_of_a_tcp_api_is_rolled_back_if_its_endpoint_is_down() -> anyhow::Result<()> {
     let (system, client) = start()?;
     system.deploy("echo.yaml", &definition(echo("one")?))?;

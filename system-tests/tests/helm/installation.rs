@@ -89,6 +89,7 @@ fn bad_values_are_rejected_with_their_path() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "installs the chart in a Kubernetes API server: make peers"]
 fn each_part_installs_alone() -> anyhow::Result<()> {
     let control = Release::new("tidegate")?;
     let manual = "edge.enabled=false,setup.enabled=false";
@@ -141,6 +142,7 @@ fn each_part_installs_alone() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "installs the chart in a Kubernetes API server: make peers"]
 fn the_scaling_policy_keeps_the_majority() -> anyhow::Result<()> {
     let release = Release::new("tidegate")?;
     let values = "edge: {persistence: {enabled: true}}";
@@ -164,6 +166,7 @@ fn the_scaling_policy_keeps_the_majority() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "installs the chart in a Kubernetes API server: make peers"]
 fn an_upgrade_keeps_the_majority_without_cluster_wide_objects() -> anyhow::Result<()> {
     let release = Release::new("tidegate")?;
     for object in release.render("", "control.replicas=3")? {
@@ -185,6 +188,7 @@ fn an_upgrade_keeps_the_majority_without_cluster_wide_objects() -> anyhow::Resul
 }
 
 #[test]
+#[ignore = "installs the chart in a Kubernetes API server: make peers"]
 fn a_cluster_formed_by_hand_gets_the_job_only_with_a_token() -> anyhow::Result<()> {
     let (release, name) = (Release::new("tidegate")?, "tidegate-control");
     release.helm("install", "", "setup.enabled=false")?;

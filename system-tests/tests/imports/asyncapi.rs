@@ -41,6 +41,7 @@ channels:
 ";
 
 #[test]
+#[ignore = "starts several Kafka clients: make peers"]
 fn channels_become_paths_to_their_topics() -> anyhow::Result<()> {
     let topic = Cluster::shared("imported.eu.orders", 1)?;
     let broker = Kafka::shared()?.bootstrap(Listener::Plaintext);

@@ -63,6 +63,7 @@ fn every_export_has_the_pages_of_the_definition_with_all_their_fields() -> anyho
 }
 
 #[test]
+#[ignore = "stores more pages than a transaction holds: make peers"]
 fn pages_that_exceed_a_transaction_are_stored_by_the_next_apply() -> anyhow::Result<()> {
     let system = start()?;
     let admin = Caller::admin(&system)?;

@@ -34,6 +34,7 @@ fn run(gateway: &Gateway, script: &str, values: &[&str], read: usize) -> anyhow:
 }
 
 #[test]
+#[ignore = "starts several Kafka clients: make peers"]
 fn records_are_counted_and_logged_and_denied_writes_roll_back() -> anyhow::Result<()> {
     let (kafka, gateway) = (Kafka::shared()?, Gateway::start()?);
     let system = &gateway.system;

@@ -78,6 +78,7 @@ fn console_tools_have_same_effect_apart_from_names() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "starts several Kafka clients: make peers"]
 fn a_tenant_neither_sets_nor_reads_the_name_of_a_foreign_topic() -> anyhow::Result<()> {
     let kafka = Kafka::shared()?;
     let gateway = Gateway::start()?;

@@ -99,6 +99,7 @@ pub(super) fn subscribe(
 }
 
 #[test]
+#[ignore = "starts several Kafka clients: make peers"]
 fn ordinary_clients_work_with_tokens_that_an_issuer_has_signed_for_them() -> anyhow::Result<()> {
     work_with_tokens(Client::Librdkafka)
 }

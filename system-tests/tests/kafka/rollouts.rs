@@ -30,6 +30,7 @@ fn new_producer_id(server: &str) -> anyhow::Result<i64> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_version_with_wrong_brokers_is_rolled_back_and_a_good_one_completes() -> anyhow::Result<()> {
     let (kafka, gateway) = (Kafka::shared()?, Gateway::start()?);
     let servers = kafka.bootstrap(Listener::Plaintext);

@@ -17,6 +17,7 @@ use crate::secrets::fixture::step;
 
 /// One test, because the broker takes long to start.
 #[test]
+#[ignore = "starts RabbitMQ: make peers"]
 fn quorum_queues_lose_nothing_and_only_the_edges_own_are_removed() -> anyhow::Result<()> {
     let broker = Broker::rabbitmq()?;
     manage(

@@ -7,6 +7,7 @@ use super::fixture::{Api, Edge, contents};
 use crate::{rollouts::fixture::roll_out, secrets::fixture::step};
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_version_whose_stream_fails_after_status_200_is_rolled_back() -> anyhow::Result<()> {
     let edge = Edge::start(&[Api::mock("feed", "old", 1)])?;
     let subscribe = || {

@@ -6,6 +6,7 @@ use super::fixture::Migration;
 use crate::{media::files::V1, rest::client::Rest};
 
 #[test]
+#[ignore = "migrates a whole installation: make peers"]
 fn a_former_owner_cannot_reactivate_an_archived_application() -> anyhow::Result<()> {
     let migration = Migration::start()?;
     let (report, model) = (migration.run(&[], 0)?, migration.gravitee.model());

@@ -15,6 +15,7 @@ use super::{
 };
 
 #[test]
+#[ignore = "migrates a whole installation: make peers"]
 fn failures_open_nothing_and_delete_nothing() -> anyhow::Result<()> {
     let migration = Migration::start()?;
     migration.gravitee.edit(|model| {

@@ -9,6 +9,7 @@ use super::{
 };
 
 #[test]
+#[ignore = "migrates a whole installation: make peers"]
 fn changes_and_revocations_arrive_and_edits_stay() -> anyhow::Result<()> {
     let migration = Migration::start()?;
     migration.run(&[], 0)?;

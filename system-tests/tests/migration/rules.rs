@@ -10,6 +10,7 @@ use crate::{
 };
 
 #[test]
+#[ignore = "migrates a whole installation: make peers"]
 fn the_rules_for_publishers_and_clients_still_hold() -> anyhow::Result<()> {
     let migration = Migration::start()?;
     migration

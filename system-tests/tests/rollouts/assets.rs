@@ -104,6 +104,7 @@ const GROUP: Asset = Asset {
 };
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_default_strategy_can_include_shared_resources() -> anyhow::Result<()> {
     let mut fleet = Fleet::of_two()?;
     GROUP.deploy(&fleet, "old", "--wait")?;
@@ -151,6 +152,7 @@ fn a_default_strategy_can_include_shared_resources() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_shared_policy_group_rolls_out_in_waves() -> anyhow::Result<()> {
     GROUP.rolls_back_a_bad_version_and_completes_a_good_one()
 }

@@ -105,6 +105,7 @@ fn a_failing_version_is_rolled_back_without_a_gate_option_and_not_deployed_again
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn the_error_gate_sees_rejections_clients_that_give_up_and_a_wrong_path() -> anyhow::Result<()> {
     let missing = "404 Not Found\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
     roll_out(&[
@@ -143,6 +144,7 @@ fn an_approval_names_its_wave_and_promotion_ends_the_rollout() -> anyhow::Result
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_version_that_fails_in_one_small_region_is_rolled_back() -> anyhow::Result<()> {
     let mut fleet = Fleet::of_two()?;
     let fails_in_us = "{policy: mock, configuration: {status: '200', content: new}}, \

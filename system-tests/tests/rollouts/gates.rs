@@ -71,6 +71,7 @@ fn a_version_that_fails_reaches_only_the_first_wave() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn rejection_and_crash_roll_back() -> anyhow::Result<()> {
     let mut fleet = Fleet::of_two()?;
     let step = "{policy: policy-generate-jwt, configuration: {keyResolver: PEM, content: /missing/key.pem}}, ";
@@ -111,6 +112,7 @@ fn rejection_and_crash_roll_back() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn too_few_requests_pause_and_high_latency_still_rolls_back() -> anyhow::Result<()> {
     let mut fleet = Fleet::of_two()?;
     let slow = "{policy: latency, configuration: {time: 1500, timeUnit: MILLISECONDS}}, ";
@@ -146,6 +148,7 @@ fn too_few_requests_pause_and_high_latency_still_rolls_back() -> anyhow::Result<
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_crash_is_noticed_although_the_node_of_the_edge_restarts() -> anyhow::Result<()> {
     let mut fleet = Fleet::of_two()?;
     fleet.deploy(&shop("", 200, "new"), "--waves region=eu --soak 1h")?;

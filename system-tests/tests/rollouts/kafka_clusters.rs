@@ -53,6 +53,7 @@ fn until_used(system: &System, endpoints: &[&str]) -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_tenant_switches_as_a_whole_and_its_disconnected_edges_are_named() -> anyhow::Result<()> {
     let mut fleet = Fleet::start("1")?;
     for (region, tenant) in [("r1", "a"), ("r2", "a"), ("r3", "b")] {
@@ -132,6 +133,7 @@ fn waves_that_cannot_take_a_switching_edge_are_rejected() -> anyhow::Result<()> 
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_switch_to_an_unreachable_cluster_is_rolled_back() -> anyhow::Result<()> {
     let mut fleet = Fleet::start("1")?;
     join(&mut fleet, "r1", "a")?;

@@ -16,6 +16,7 @@ fn set_default(fleet: &Fleet, strategy: &serde_json::Value) -> anyhow::Result<(i
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_default_strategy_applies_and_users_can_end_a_rollout_at_once() -> anyhow::Result<()> {
     let mut fleet = Fleet::start("1")?;
     let tagged = |version| {

@@ -66,6 +66,7 @@ fn restart(fleet: &mut Fleet, name: &str) -> anyhow::Result<String> {
 }
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn waves_advance_across_restarts_and_a_change_of_leader() -> anyhow::Result<()> {
     let mut fleet = fleet()?;
     let options = "--waves region=eu:50%,region=eu,region=us --soak 1s --approval";

@@ -6,6 +6,7 @@ use super::fixture::{SecretFiles, api, deploy, secret, until_response_has};
 use crate::rollouts::fixture::roll_out;
 
 #[test]
+#[ignore = "waits for the waves of a rollout: make peers"]
 fn a_version_with_a_missing_secret_is_rolled_back_and_one_in_a_wave_follows_rotation()
 -> anyhow::Result<()> {
     let (files, upstream) = (SecretFiles::new("")?, Upstream::start("ok")?);

@@ -26,6 +26,7 @@ impl Drop for Follower {
 }
 
 #[test]
+#[ignore = "waits for the timeouts of a cluster: make peers"]
 fn every_record_is_followed_once_while_each_node_restarts() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &["--nodes", "3"])?;
     let send = |name: &str| {

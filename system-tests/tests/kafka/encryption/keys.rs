@@ -72,6 +72,7 @@ fn until_deferred(gateway: &Gateway, api: &str, servers: &str, topic: &str) -> a
 }
 
 #[test]
+#[ignore = "starts several Kafka clients: make peers"]
 fn a_rotation_and_an_outage_under_traffic_store_no_plaintext_and_skip_nothing() -> anyhow::Result<()>
 {
     let keys = Keys::start()?;
@@ -160,6 +161,7 @@ fn access_rules_and_vault_govern_decryption() -> anyhow::Result<()> {
 }
 
 #[test]
+#[ignore = "starts several Kafka clients: make peers"]
 fn a_new_key_must_exist_and_consumers_that_lack_the_old_one_show_in_the_status()
 -> anyhow::Result<()> {
     let keys = Keys::start()?;

@@ -102,6 +102,7 @@ fn a_draining_edge_hands_each_lease_to_an_eligible_one_when_its_requests_are_don
 }
 
 #[test]
+#[ignore = "waits for the timeouts of a cluster: make peers"]
 fn a_holder_that_is_cut_off_delivers_until_it_learns_that_its_lease_has_moved() -> anyhow::Result<()>
 {
     let callback = Callback::start(|_| Reply::Status(200))?;

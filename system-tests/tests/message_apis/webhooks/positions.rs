@@ -88,6 +88,7 @@ fn a_message_that_fails_its_steps_is_a_dead_letter_or_is_named_and_skipped_alone
 }
 
 #[test]
+#[ignore = "waits for alerts: make peers"]
 fn backlogs_and_failures_reach_metrics_and_alerts() -> anyhow::Result<()> {
     let cluster = Cluster::shared("webhook-backlog", 1)?;
     cluster.run("produce 0 20 1")?;

@@ -60,7 +60,8 @@ fn no_window_overshoots_while_edges_join_crash_and_are_cut_off() {
 }
 
 #[test]
-fn disabling_any_rule_overshoots() {
+#[ignore = "tests the simulator: make chaos"]
+fn soak_disabling_any_rule_overshoots() {
     for rule in [
         Rule::Escrow,
         Rule::Confirmation,
