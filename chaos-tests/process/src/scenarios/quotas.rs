@@ -22,6 +22,9 @@ use crate::{
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The requests that must pass after each fault.
+const PROGRESS: u64 = 20;
+
 /// No window admits more than its limit, whichever node owns the counter and however stale the
 /// edges' view of that is.
 pub(super) const SHARED_LIMITS: Scenario = Scenario {
@@ -37,6 +40,7 @@ pub(super) const SHARED_LIMITS: Scenario = Scenario {
             Limit::new("Daily", "quota", 6000, "DAYS", 800),
             Limit::new("Rated", "rate-limit", 50, "SECONDS", 40),
         ];
+        limits[0].passes_max.store(0, Ordering::SeqCst);
         for limit in &limits {
             limit.deploy(world)?;
         }
@@ -135,6 +139,8 @@ struct Limit {
     undecided: AtomicU64,
     /// Delay between the requests of a client. There is one client per edge.
     pause_ms: AtomicU64,
+    /// The clients wait once this many have passed. Otherwise a slow run would use up a daily quota before its last fault.
+    passes_max: AtomicU64,
 }
 
 impl Limit {
@@ -154,6 +160,7 @@ impl Limit {
             rejected: AtomicU64::new(0),
             undecided: AtomicU64::new(0),
             pause_ms: AtomicU64::new(pause_ms),
+            passes_max: AtomicU64::new(u64::MAX),
         }
     }
 
@@ -216,13 +223,15 @@ spec:
     fn send_requests(&self, edge: SocketAddr, is_done: &AtomicBool) -> anyhow::Result<()> {
         let path = format!("/{}", self.name);
         while !is_done.load(Ordering::SeqCst) {
-            let count = match http::get(edge, &path)?.status {
-                200 => &self.passed,
-                429 => &self.rejected,
-                500 => &self.undecided,
-                status => anyhow::bail!("{edge} responded with {status}"),
-            };
-            count.fetch_add(1, Ordering::SeqCst);
+            if self.passed() < self.passes_max.load(Ordering::SeqCst) {
+                let count = match http::get(edge, &path)?.status {
+                    200 => &self.passed,
+                    429 => &self.rejected,
+                    500 => &self.undecided,
+                    status => anyhow::bail!("{edge} responded with {status}"),
+                };
+                count.fetch_add(1, Ordering::SeqCst);
+            }
             thread::sleep(Duration::from_millis(self.pause_ms.load(Ordering::SeqCst)));
         }
         Ok(())
@@ -234,7 +243,10 @@ spec:
 
     /// Waits until some more requests have passed.
     fn await_passes(&self) -> anyhow::Result<()> {
-        let target = self.passed() + 20;
+        let target = self.passed() + PROGRESS;
+        // The rest is for the next fault.
+        self.passes_max
+            .fetch_max(target + 4 * PROGRESS, Ordering::SeqCst);
         let what = format!("more requests to pass: {self:?}");
         eventually(&what, TIMEOUT, || Ok(self.passed() >= target))
     }
@@ -242,6 +254,7 @@ spec:
     /// Sends at full speed until the limit is reached. A good part of it must remain after all
     /// ownership changes.
     fn exhaust(&self) -> anyhow::Result<()> {
+        self.passes_max.store(u64::MAX, Ordering::SeqCst);
         self.pause_ms.store(0, Ordering::SeqCst);
         let rejected = self.rejected.load(Ordering::SeqCst);
         let reached = eventually("the limit to be reached", 3 * TIMEOUT, || {
