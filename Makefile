@@ -143,7 +143,7 @@ instructions: setup ## Count the instructions of a request through the edge; nee
 
 chaos: setup build ## Break simulated and real clusters; SCENARIO= (and SEED=) replay one run, MINUTES= keeps going
 	RUNS=$(or $(RUNS),200) $(step) simulation $(run_tests) --test scenarios --profile chaos --ignore-default-filter \
-		--no-capture every_scenario
+		--run-ignored only --no-capture every_scenario
 	$(step) 'real programs' $${CARGO_TARGET_DIR:-target}/debug/tidegate-chaos
 ifndef SCENARIO
 	$(step) 'soak tests' $(run_tests) --tests --profile chaos --run-ignored only --test-threads 2 --status-level pass

@@ -93,6 +93,7 @@ fn table(sums: &BTreeMap<&str, Totals>) -> String {
 }
 
 #[test]
+#[ignore = "takes minutes: make chaos"]
 fn every_scenario_holds_with_many_seeds() {
     let wanted = env::var("SCENARIO").ok().filter(|name| !name.is_empty());
     let scenarios: Vec<&Scenario> = match wanted.as_deref().map(|name| (name, by_name(name))) {
