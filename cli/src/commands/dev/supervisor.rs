@@ -129,7 +129,7 @@ async fn start(
         layout.admin_token(),
         SYNC_TIMEOUT,
     );
-    let token = write_join_bundle(&cluster, layout, plan.edges.len()).await?;
+    let token = retry(|| write_join_bundle(&cluster, layout, plan.edges.len())).await?;
     let first_edge = processes.len();
     for number in 1..=plan.edges.len() {
         processes.push(process::start_edge(
@@ -143,8 +143,8 @@ async fn start(
     for started in &mut processes[first_edge..] {
         started.wait_until_ready(READY_DEADLINE).await?;
     }
-    await_edges(&cluster, plan.edges.len()).await?;
-    tokens::revoke(&cluster, &token).await?;
+    retry(|| await_edges(&cluster, plan.edges.len())).await?;
+    retry(|| tokens::revoke(&cluster, &token)).await?;
     if !args.no_sample && !layout.sample_was_deployed() {
         sample::deploy(cluster, plan.upstream).await?;
         layout.mark_sample_deployed()?;
@@ -182,6 +182,21 @@ async fn write_join_bundle(
     let created = tokens::issue(cluster, &new).await?;
     private_file::write(&layout.join_bundle(), created.bundle.as_bytes())?;
     Ok(created.token.unwrap_or_default().id)
+}
+
+/// Repeats a call while the nodes do not respond. On a busy machine, a node that has just started can miss a connect timeout.
+async fn retry<T, F: Future<Output = Result<T, Failure>>>(
+    call: impl Fn() -> F,
+) -> Result<T, Failure> {
+    let deadline = Instant::now() + READY_DEADLINE;
+    loop {
+        match call().await {
+            Err(failure) if failure.is_transient() && Instant::now() < deadline => {
+                tokio::time::sleep(Duration::from_millis(200)).await;
+            }
+            result => return result,
+        }
+    }
 }
 
 /// Waits until every edge is connected, so that `--wait` covers all of them.
