@@ -184,7 +184,7 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Calls [`commit_entries`], and starts the state check that has ended the batch. Runs on the [`ApplyThread`].
+    /// Calls [`commit_entries`]. If the last entry is a state check, queues that check. Runs on the [`ApplyThread`].
     fn commit(&self, entries: &[Entry]) -> io::Result<(Vec<Outcome>, AppliedBatch)> {
         let committed = commit_entries(&self.state, entries)?;
         if committed.has_state_check {
