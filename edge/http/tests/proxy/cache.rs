@@ -131,7 +131,7 @@ fn each_group_of_a_split_has_its_own_responses() {
     };
     let cached = groups("/");
     assert_eq!(upstreams.each_ref().map(Upstream::served), [1, 1]);
-    assert_eq!(cached, groups("/?cache=BY_PASS"));
+    assert_eq!(cached, groups("/uncached"));
 }
 
 #[test]

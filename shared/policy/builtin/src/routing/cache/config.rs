@@ -53,7 +53,7 @@ pub struct CacheConfig {
 pub enum CacheScope {
     /// All clients of the API.
     Api,
-    /// The clients that use the same application, and that plans and steps have identified as the same caller.
+    /// The clients that use the same application, and are the same caller by their credentials and cookies.
     #[default]
     Application,
 }

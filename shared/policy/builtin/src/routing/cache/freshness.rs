@@ -16,20 +16,34 @@ pub(super) enum Freshness {
     Never,
 }
 
+/// Returns the name, in lower case, and the argument of each directive of `Cache-Control`.
+fn directives(headers: &HeaderMap) -> impl Iterator<Item = (String, &str)> {
+    let values = headers.get_all(CACHE_CONTROL).into_iter();
+    values
+        .flat_map(|value| value.to_str().unwrap_or_default().split(','))
+        .map(|directive| {
+            let (name, argument) = directive.split_once('=').unwrap_or((directive, ""));
+            (name.trim().to_ascii_lowercase(), argument)
+        })
+}
+
+/// Returns whether the response says that all callers may share it.
+pub(super) fn is_public(headers: &HeaderMap) -> bool {
+    let has = |wanted: &str| directives(headers).any(|(name, _)| name == wanted);
+    has("public") && !has("private")
+}
+
 /// Reads `Cache-Control` and `Expires` at an instant in milliseconds since the Unix epoch.
 pub(super) fn freshness(headers: &HeaderMap, now_ms: u64) -> Freshness {
     let mut age = None;
     let mut shared_age = None;
-    for value in headers.get_all(CACHE_CONTROL) {
-        for directive in value.to_str().unwrap_or_default().split(',') {
-            let (name, argument) = directive.split_once('=').unwrap_or((directive, ""));
-            let seconds = || argument.trim().trim_matches('"').parse::<u64>().ok();
-            match name.trim().to_ascii_lowercase().as_str() {
-                "no-store" | "no-cache" | "private" => return Freshness::Never,
-                "max-age" => age = seconds().or(age),
-                "s-maxage" => shared_age = seconds().or(shared_age),
-                _ => {}
-            }
+    for (name, argument) in directives(headers) {
+        let seconds = || argument.trim().trim_matches('"').parse::<u64>().ok();
+        match name.as_str() {
+            "no-store" | "no-cache" | "private" => return Freshness::Never,
+            "max-age" => age = seconds().or(age),
+            "s-maxage" => shared_age = seconds().or(shared_age),
+            _ => {}
         }
     }
     match shared_age.or(age) {

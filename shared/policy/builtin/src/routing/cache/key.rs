@@ -9,11 +9,15 @@ use http::{
     header::{ACCEPT, AUTHORIZATION},
 };
 use tidegate_expression::Value;
+use tidegate_model::SecretName;
 use tidegate_policy::{Exchange, ExchangeRequest, Principal, header_text};
 
 use super::config::CacheScope;
 
 const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
+
+/// The header of HTTP signatures, which differs in each request.
+const SIGNATURE: HeaderName = HeaderName::from_static("signature");
 
 /// A longer key is replaced by its digest.
 const PLAIN_BYTES_MAX: usize = 1024;
@@ -27,6 +31,8 @@ pub(super) struct Key {
     request: String,
     /// The digest of each `Authorization` header.
     authorization: Vec<String>,
+    /// The digest of the cookies and of other headers by which an endpoint may know the caller.
+    session: Option<String>,
     scope: CacheScope,
 }
 
@@ -54,8 +60,18 @@ impl Key {
         Self {
             request: text,
             authorization,
+            session: (scope == CacheScope::Application)
+                .then(|| session(request))
+                .flatten(),
             scope,
         }
+    }
+
+    /// Returns the key of the responses that only this session may get, if the request has one. `shared` is a
+    /// [complete](Self::complete) key.
+    pub(super) fn of_session(&self, shared: &str) -> Option<String> {
+        // No other key begins with `#`.
+        Some(format!("#{}_{shared}", self.session.as_ref()?))
     }
 
     /// Adds the caller and the destination, which plans and steps after this one may have decided.
@@ -154,6 +170,25 @@ impl Parts {
             }
         }
     }
+}
+
+fn session(request: &ExchangeRequest) -> Option<String> {
+    let mut names: Vec<_> = request
+        .headers
+        .names()
+        .filter(|name| str::from_utf8(name).is_ok_and(|name| SecretName::Possible.matches(name)))
+        .filter_map(|name| HeaderName::from_bytes(name).ok())
+        .filter(|name| *name != AUTHORIZATION && *name != SIGNATURE)
+        .collect();
+    names.sort_unstable_by(|left, right| left.as_str().cmp(right.as_str()));
+    names.dedup();
+    let mut parts = Parts::default();
+    for name in &names {
+        for value in request.headers.received(name) {
+            parts.add(name.as_str(), value);
+        }
+    }
+    (!parts.0.is_empty()).then(|| hashed(&parts.0))
 }
 
 fn hashed(bytes: &[u8]) -> String {

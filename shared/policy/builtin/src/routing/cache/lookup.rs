@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
-use http::header::CONTENT_LENGTH;
+use http::header::{CONTENT_LENGTH, SET_COOKIE};
 use http::{HeaderMap, StatusCode};
 use tidegate_expression::Condition;
 use tidegate_policy::{
@@ -13,10 +13,10 @@ use tidegate_policy::{
     Invocation, Services,
 };
 
-use super::freshness::{Freshness, freshness};
+use super::freshness::{Freshness, freshness, is_public};
 use super::key::Key;
 use super::protocols::{cacheable_model, is_stored_route, is_unfit_for_reuse};
-use super::stored;
+use super::stored::{self, CachedResponse};
 use super::variant::variant;
 use crate::support::variables::Variable;
 
@@ -92,16 +92,24 @@ impl Interceptor for Lookup {
 }
 
 impl Lookup {
+    async fn find(&self, key: &str, services: &Services) -> Option<CachedResponse> {
+        let found = self.cache.get(key, services).await;
+        let found = found.inspect_err(|error| tracing::debug!(%error, "cache lookup failed"));
+        stored::decode(&found.ok()??)
+    }
+
     /// Serves a cached response. Returns whether there was one.
     async fn serve_cached(&self, key: &str, exchange: &mut Exchange, services: &Services) -> bool {
-        let found = match self.cache.get(key, services).await {
-            Ok(found) => found,
-            Err(error) => {
-                tracing::debug!(%error, "cache lookup failed");
-                None
-            }
-        };
-        let stored = found.as_ref().and_then(stored::decode).filter(|stored| {
+        let mut stored = self.find(key, services).await;
+        // The page for anonymous clients may not be that of this session.
+        if let Some(own) = self.key.of_session(key)
+            && !stored
+                .as_ref()
+                .is_some_and(|shared| is_public(&shared.headers))
+        {
+            stored = self.find(&own, services).await;
+        }
+        let stored = stored.filter(|stored| {
             let expected = variant(&stored.headers, &exchange.request.headers);
             expected.as_ref() == Some(&stored.variant)
         });
@@ -130,12 +138,16 @@ impl Lookup {
         let Some(time_to_live) = self.rules.time_to_live(exchange) else {
             return Ok(());
         };
+        // After a failover, another group has responded than the one that was looked up.
+        let shared = self
+            .key
+            .complete(exchange, inner.split_group(exchange).as_deref(), model);
+        let own = self.key.of_session(&shared);
         let entry = Entry {
             cache: Arc::clone(&self.cache),
-            // After a failover, another group has responded than the one that was looked up.
-            key: self
-                .key
-                .complete(exchange, inner.split_group(exchange).as_deref(), model),
+            key: own
+                .filter(|_| !is_public(&exchange.response.headers))
+                .unwrap_or(shared),
             time_to_live,
             rules: Arc::clone(&self.rules),
         };
@@ -250,6 +262,7 @@ impl CacheRules {
             || response.is_stream()
             || UNCACHEABLE_STATUSES.contains(&response.status)
             || is_too_long(&response.headers)
+            || response.headers.contains_key(SET_COOKIE)
         {
             return None;
         }

@@ -2,7 +2,7 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 use http::header::{
-    CONNECTION, HeaderName, PROXY_AUTHENTICATE, SET_COOKIE, TE, TRAILER, TRANSFER_ENCODING, UPGRADE,
+    CONNECTION, HeaderName, PROXY_AUTHENTICATE, TE, TRAILER, TRANSFER_ENCODING, UPGRADE,
 };
 use http::{HeaderMap, HeaderValue, StatusCode};
 use serde::{Deserialize, Serialize};
@@ -13,12 +13,11 @@ pub(super) const BODY_BYTES_MAX: usize = 2 * 1024 * 1024;
 /// Maximum size of a cached head, in bytes.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 
-/// Fields that belong to one connection (RFC 9110 §7.6.1) or one client, not to the response.
-const UNCACHED_HEADERS: [HeaderName; 8] = [
+/// Fields that belong to one connection (RFC 9110 §7.6.1), not to the response.
+const UNCACHED_HEADERS: [HeaderName; 7] = [
     CONNECTION,
     HeaderName::from_static("keep-alive"),
     PROXY_AUTHENTICATE,
-    SET_COOKIE,
     TE,
     TRAILER,
     TRANSFER_ENCODING,

@@ -126,6 +126,68 @@ fn a_response_to_a_credential_serves_only_that_credential() {
     assert_eq!(pass(&simple(), &mut with_cache(&cache), OK), 1);
 }
 
+fn calls_with(
+    cache: &Arc<FakeCache>,
+    header: Option<(&'static str, &str)>,
+    reply: FakeReply,
+) -> usize {
+    let mut exchange = with_cache(cache);
+    if let Some((name, value)) = header {
+        let value = value.parse().unwrap();
+        exchange
+            .request
+            .headers
+            .set_received(name.parse().unwrap(), value);
+    }
+    pass(&simple(), &mut exchange, reply)
+}
+
+#[test]
+fn a_response_to_a_session_serves_only_that_session_unless_it_is_public() {
+    const PUBLIC: FakeReply =
+        FakeReply::Response(200, &[("cache-control", "Public, max-age=60")], "logo");
+    for name in ["cookie", "x-api-key", "x-auth-token", "x-session-id"] {
+        let callers = [
+            Some((name, "ada")),
+            Some((name, "bob")),
+            None,
+            Some((name, "eve")),
+            Some((name, "ada")),
+        ];
+        for (reply, expected) in [(OK, [1, 1, 1, 1, 0]), (PUBLIC, [1, 0, 0, 0, 0])] {
+            let cache = Arc::default();
+            let calls = callers.map(|header| calls_with(&cache, header, reply.clone()));
+            assert_eq!(calls, expected, "{name}");
+        }
+    }
+}
+
+#[test]
+fn a_response_that_sets_a_cookie_is_not_stored() {
+    const LOGIN: FakeReply =
+        FakeReply::Response(200, &[("set-cookie", "session=ada")], "Hello Ada");
+    for scope in ["APPLICATION", "API"] {
+        let cache = Arc::<FakeCache>::default();
+        let configuration = json!({"cacheName": "responses", "scope": scope});
+        pass(&configuration, &mut with_cache(&cache), LOGIN);
+        assert!(cache.entries.lock().unwrap().is_empty(), "{scope}");
+    }
+}
+
+#[test]
+fn the_parameter_cache_belongs_to_the_endpoint() {
+    let cache = Arc::<FakeCache>::default();
+    for expected in [1, 0] {
+        let mut exchange = with_cache(&cache);
+        exchange.request.set_raw_target("/?cache=BY_PASS".into());
+        assert_eq!(pass(&simple(), &mut exchange, OK), expected);
+        assert_eq!(
+            exchange.request.query.to_text().as_deref(),
+            Some("cache=BY_PASS")
+        );
+    }
+}
+
 #[test]
 fn the_user_and_the_route_that_steps_assign_are_in_the_key() {
     let cache = Arc::<FakeCache>::default();
@@ -247,13 +309,8 @@ fn clients_may_bypass_or_refresh_and_the_endpoint_never_sees_it() {
             .request
             .headers
             .insert("x-gravitee-cache", HeaderValue::from_static(action));
-        assert_eq!(pass(&simple(), &mut by_header, fresh.clone()), 1);
+        assert_eq!(pass(&simple(), &mut by_header, fresh), 1);
         assert!(!by_header.request.headers.contains_key("x-gravitee-cache"));
-        let mut by_query = with_cache(&cache);
-        let value = Some(action.into());
-        by_query.request.query.append("cache".into(), value);
-        assert_eq!(pass(&simple(), &mut by_query, fresh), 1);
-        assert_eq!(by_query.request.query.to_text().as_deref(), Some("page=2"));
         let mut later = with_cache(&cache);
         assert_eq!(pass(&simple(), &mut later, OK), 0);
         let body = later.response.content.bytes().unwrap();
@@ -407,14 +464,13 @@ fn large_bodies_are_not_cached() {
 }
 
 #[test]
-fn hop_by_hop_headers_and_cookies_are_not_cached() {
+fn hop_by_hop_headers_are_not_cached() {
     let mut headers = HeaderMap::new();
     headers.append("x", HeaderValue::from_static("1"));
     headers.append("x", HeaderValue::from_static("2"));
     let expected = headers.clone();
     headers.insert("connection", HeaderValue::from_static("x-hop"));
     headers.insert("transfer-encoding", HeaderValue::from_static("chunked"));
-    headers.insert("set-cookie", HeaderValue::from_static("session=ann"));
     let bytes = stored::encode(StatusCode::ACCEPTED, &headers, b"v", b"body").unwrap();
     let found = stored::decode(&bytes).unwrap();
     assert_eq!(
