@@ -19,6 +19,7 @@ pub struct Document {
     pub(crate) indexes: Vec<u32>,
     pub(crate) root: Item,
     pub(crate) is_repaired: bool,
+    pub(crate) has_floats: bool,
 }
 
 /// A value, with its name if it is a member of an object.
@@ -72,6 +73,12 @@ impl Document {
     #[must_use]
     pub fn is_repaired(&self) -> bool {
         self.is_repaired
+    }
+
+    /// Returns whether a number is no 64-bit integer, and so may be [rounded](crate::is_rounded).
+    #[must_use]
+    pub fn has_floats(&self) -> bool {
+        self.has_floats
     }
 
     /// Returns the outermost value.

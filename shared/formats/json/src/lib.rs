@@ -15,6 +15,7 @@ mod lazy;
 mod long_number;
 mod parse;
 mod raw_object;
+mod rounded;
 #[cfg(test)]
 mod tests;
 mod tolerant;
@@ -23,4 +24,5 @@ mod unambiguous;
 pub use document::{Document, Node, View};
 pub use lazy::LazyDocument;
 pub use raw_object::{AmbiguousName, RawObject, is_similar_name};
+pub use rounded::{RoundedNumbers, is_rounded, quote_rounded};
 pub use unambiguous::BodyError;

@@ -205,6 +205,7 @@ impl<'t> Visitor<'t> for &mut Builder {
     }
 
     fn visit_f64<E>(self, value: f64) -> Result<Stored, E> {
+        self.document.has_floats = true;
         if long_number::is_long(value)
             && let Some(digits) = self.long_integer()
         {

@@ -5,7 +5,7 @@ use std::{borrow::Cow, sync::Arc};
 use http::{HeaderValue, StatusCode};
 use tidegate_expression::Template;
 use tidegate_jolt::{TransformError, Transformation, limits::WORK_MAX};
-use tidegate_json::LazyDocument;
+use tidegate_json::{Document, LazyDocument, RoundedNumbers};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, CostEstimate,
     Declaration, Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
@@ -176,7 +176,15 @@ fn transformed(
     let document = body
         .parsed()
         .map_err(|error| ApplyError::Body(error.to_string()))?;
-    Ok(transformation.apply_to_text(work_max, document.root())?)
+    let rounded = document
+        .has_floats()
+        .then(|| RoundedNumbers::of(body.text()));
+    let Some(rounded) = rounded.flatten() else {
+        return Ok(transformation.apply_to_text(work_max, document.root())?);
+    };
+    let document = Document::parse(&rounded.substituted())
+        .map_err(|error| ApplyError::Body(error.to_string()))?;
+    Ok(rounded.restored(&transformation.apply_to_text(work_max, document.root())?))
 }
 
 fn failure(cause: String) -> Outcome {

@@ -159,3 +159,18 @@ fn rejects_invalid_config_with_path() {
         );
     }
 }
+
+#[test]
+fn numbers_keep_their_digits() {
+    let numbers = "[12345678901234567890123,12345678901234567890124,-0.123456789012345678,0.1,0.10000000000000000001,7]";
+    for (specification, name) in [
+        (r#"{"operation": "remove", "spec": {"secret": ""}}"#, "a"),
+        (r#"{"operation": "shift", "spec": {"a": "b"}}"#, "b"),
+    ] {
+        let mut exchange = of(&format!(r#"{{"secret": "\"1", "a": {numbers}}}"#), JSON);
+        let configuration = json!({"specification": specification});
+        assert!(run(NAME, &configuration, Phase::Response, &mut exchange).is_continue());
+        let expected = format!(r#"{{"{name}":{numbers}}}"#);
+        assert_eq!(exchange.response.content.bytes().unwrap(), &expected);
+    }
+}

@@ -1,7 +1,6 @@
 //! `json-xml`: converts a JSON body to XML.
 
 mod config;
-mod long_integers;
 mod policy;
 #[cfg(test)]
 mod tests;

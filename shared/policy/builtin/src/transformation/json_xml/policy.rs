@@ -1,15 +1,15 @@
 //! Compiles and runs the `json-xml` policy.
 
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use http::{HeaderValue, StatusCode};
-use tidegate_json::{Document, LazyDocument, View};
+use tidegate_json::{Document, LazyDocument, View, quote_rounded};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, CostEstimate,
     Declaration, Exchange, Failure, Outcome, PolicyKind, Progress, Protection, Services,
 };
 
-use super::{config::JsonXmlConfig, long_integers, write};
+use super::{config::JsonXmlConfig, write};
 use crate::support::{
     failures::offload_failure,
     half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half},
@@ -93,14 +93,17 @@ fn decoded(body: LazyDocument, content_type: Option<&str>) -> Result<LazyDocumen
 }
 
 fn converted(body: &LazyDocument, root: &str) -> Result<String, String> {
-    let object = body.parsed().map_err(ToString::to_string)?.root();
+    let document = body.parsed().map_err(ToString::to_string)?;
+    let object = document.root();
     if object.view() != View::Object {
         return Err("the body is not a JSON object".to_owned());
     }
-    let exact = long_integers::may_occur_in(object)
-        .then(|| Document::parse(&long_integers::quoted(body.text())))
-        .transpose()
-        .map_err(|error| error.to_string())?;
+    let exact = match document.has_floats().then(|| quote_rounded(body.text())) {
+        Some(Cow::Owned(quoted)) => {
+            Some(Document::parse(&quoted).map_err(|error| error.to_string())?)
+        }
+        _ => None,
+    };
     let object = exact.as_ref().map_or(object, Document::root);
     // An element has its name twice.
     let mut xml = String::with_capacity(2 * body.text().len());

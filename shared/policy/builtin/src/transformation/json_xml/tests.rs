@@ -73,12 +73,14 @@ fn fields_become_elements() {
 }
 
 #[test]
-fn long_integers_keep_their_digits() {
-    let long = "-123456789012345678901234";
-    let mut exchange = of(&format!(r#"{{"a": ["\"{long}\\", {long}, 1.5, true]}}"#));
-    assert!(run(NAME, &json!({}), Phase::Request, &mut exchange).is_continue());
-    let expected = format!(r"<root><a>&quot;{long}\</a><a>{long}</a><a>1.5</a><a>true</a></root>");
-    assert_eq!(exchange.request.content.bytes().unwrap(), &expected);
+fn long_numbers_keep_their_digits() {
+    for long in ["-123456789012345678901234", "0.123456789012345678"] {
+        let mut exchange = of(&format!(r#"{{"a": ["\"{long}\\", {long}, 1.5, true]}}"#));
+        assert!(run(NAME, &json!({}), Phase::Request, &mut exchange).is_continue());
+        let expected =
+            format!(r"<root><a>&quot;{long}\</a><a>{long}</a><a>1.5</a><a>true</a></root>");
+        assert_eq!(exchange.request.content.bytes().unwrap(), &expected);
+    }
 }
 
 #[test]

@@ -213,7 +213,10 @@ fn typed(text: &str) -> Value {
         let is_numeric = text
             .bytes()
             .all(|byte| byte.is_ascii_digit() || b"+-.eE".contains(&byte));
-        let number = text.parse::<f64>().ok().filter(|_| is_numeric);
+        let number = text
+            .parse::<f64>()
+            .ok()
+            .filter(|_| is_numeric && !tidegate_json::is_rounded(text));
         number.and_then(shortest)
     } else {
         let number = text.parse::<i64>().ok();

@@ -35,6 +35,11 @@ fn elements_attributes_and_text_become_fields() {
             "<a b='&copy;&lt;&#65;'>x&nbsp;y</a>",
             json!({"a": {"b": "&copy;<A", "content": "x&nbsp;y"}}),
         ),
+        (
+            "<a>0.123456789012345678</a>",
+            json!({"a": "0.123456789012345678"}),
+        ),
+        ("<a>1.500000000000000000</a>", json!({"a": 1.5})),
         ("<a> x </a>", json!({"a": "x"})),
         ("<a b='1'>x</a>", json!({"a": {"b": 1, "content": "x"}})),
         ("<a b='1'/>", json!({"a": {"b": 1}})),
