@@ -20,7 +20,7 @@ pub(crate) struct FilesArgs {
 pub(crate) struct LintArgs {
     #[command(flatten)]
     pub files: FilesArgs,
-    /// Exit with 1 for any warning, and for a document that cannot be deployed
+    /// Exit with 1 for any warning too
     #[arg(long)]
     pub strict: bool,
 }

@@ -8,7 +8,7 @@ use crate::commands::{client::Kind, kinds};
 /// Options for waiting for edges.
 #[derive(Debug, Clone, Copy, Default, Args)]
 pub(crate) struct WaitArgs {
-    /// Wait until it is active on every matching edge, or report the edges that rejected it
+    /// Wait until it is active on every matching edge; fail if an edge rejects it, or if none matches
     #[arg(long)]
     pub wait: bool,
     /// Like --wait, but fail if it is active on fewer than N edges

@@ -218,7 +218,8 @@ impl System {
     /// Fails if any of it does.
     pub fn deploy(&self, name: &str, definition: &str) -> anyhow::Result<()> {
         let file = self.write(name, definition)?;
-        self.ok(&["apply", "-f", &file, "--deploy", "--wait"])?;
+        // Some systems have no edge.
+        self.ok(&["apply", "-f", &file, "--deploy", "--min-edges", "0"])?;
         Ok(())
     }
 

@@ -552,7 +552,7 @@ fn lint_needs_no_cluster() -> anyhow::Result<()> {
     let step = "  flows:\n    - request:\n        - policy: from-the-future\n";
     std::fs::write(&file, keyless_with("Linted", "/linted", address, step))?;
     let output = lint("table")?;
-    assert!(output.status.success());
+    assert_eq!(output.status.code(), Some(1));
     let output_text = String::from_utf8_lossy(&output.stdout);
     assert!(
         output_text.contains("1 document, 1 of which cannot be deployed"),

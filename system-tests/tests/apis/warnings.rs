@@ -36,14 +36,14 @@ fn lint(content: &str, flags: &[&str]) -> anyhow::Result<(Option<i32>, String)> 
 #[test]
 fn only_strict_fails_for_a_warning() -> anyhow::Result<()> {
     let unknown = "  flows: [{request: [{policy: later}]}]\n";
-    for (spec, summary, strict) in [
-        ("", "no problems found", 0),
-        (GUARD, "1 warning", 1),
-        (unknown, "1 of which cannot be deployed", 1),
+    for (spec, summary, plain, strict) in [
+        ("", "no problems found", 0, 0),
+        (GUARD, "1 warning", 0, 1),
+        (unknown, "1 of which cannot be deployed", 1, 1),
     ] {
         let file = api("Shop", "/shop", spec);
         let (code, text) = lint(&file, &[])?;
-        assert_eq!(code, Some(0), "{text}");
+        assert_eq!(code, Some(plain), "{text}");
         assert!(
             text.ends_with(&format!("1 document, {summary}\n")),
             "{text}"

@@ -19,8 +19,8 @@ fn waiting_reports_the_number_of_edges_and_explains_zero() -> anyhow::Result<()>
     let tagged = |tag: &str| format!("{}  tags: [{tag}]\n", shop(&mock("hello")));
     let file = system.write("shop.yaml", &tagged("ue"))?;
     let ran = system.run(&["apply", "-f", &file, "--deploy", "--wait"])?;
-    let warning = "warning: Shop is active on no edge\n  its tags: ue\n  tags of connected edges: eu; us,!beta\n";
-    assert_eq!((ran.code, ran.stderr.as_str()), (0, warning));
+    let error = "error: deployment 1 is recorded, but Shop is active on no edge\n  its tags: ue\n  tags of connected edges: eu; us,!beta\n";
+    assert_eq!((ran.code, ran.stderr.as_str()), (1, error));
     let output_text = system.fails(&["deploy", "Shop", "--min-edges", "1"])?;
     assert!(output_text.contains("its tags: ue"), "{output_text}");
 

@@ -26,7 +26,7 @@ pub(crate) struct Propagation {
 
 /// Waits until the deployment is active on every connected edge that is entitled to it.
 ///
-/// Fails if an edge rejects it, on timeout, and with fewer than `min_edges` edges.
+/// Fails if an edge rejects it, on timeout, and with fewer than `min_edges` edges, which is one by default.
 pub(super) async fn wait_for_edges(
     global: &Global,
     target: Target<'_>,
@@ -55,11 +55,10 @@ pub(super) async fn wait_for_edges(
         Some(min) if active < min => Err(Failure::failed(format!(
             "deployment {number} is recorded, but --min-edges is {min}: {summary}"
         ))),
-        _ => {
-            let prefix = if active == 0 { "warning: " } else { "" };
-            let summary = format!("{prefix}{summary}");
-            Ok(Propagation { active, summary })
-        }
+        None if active == 0 => Err(Failure::failed(format!(
+            "deployment {number} is recorded, but {summary}"
+        ))),
+        _ => Ok(Propagation { active, summary }),
     }
 }
 

@@ -27,7 +27,7 @@ pub(super) async fn deploy(global: Global, upstream: SocketAddr) -> Result<(), F
         message: Some("deployed by tidegate dev".to_owned()),
         wait: WaitArgs {
             wait: true,
-            min_edges: None,
+            min_edges: Some(0),
         },
         ..ApplyArgs::default()
     };

@@ -66,12 +66,15 @@ impl Report {
             .extend(found.undeployable.into_iter().map(located));
     }
 
-    /// Fails for any violation, and if `is_strict` for any other finding.
+    /// Fails for any violation or blocker, and if `is_strict` for any warning.
     pub(super) fn outcome(&self, is_strict: bool) -> Result<(), Failure> {
         if !self.violations.is_empty() {
             let errors = count(self.violations.len(), "error");
             Err(Failure::failed(format!("{errors} found")))
-        } else if is_strict && !(self.notices.is_empty() && self.undeployable.is_empty()) {
+        } else if !self.undeployable.is_empty() {
+            let documents = count(self.undeployable_documents, "document");
+            Err(Failure::failed(format!("{documents} cannot be deployed")))
+        } else if is_strict && !self.notices.is_empty() {
             Err(Failure::failed("--strict allows no warnings"))
         } else {
             Ok(())
@@ -85,7 +88,7 @@ impl Report {
         }
         for (reason, line) in &self.undeployable {
             let prefix = format!(
-                "{}: warning: cannot be deployed",
+                "{}: cannot be deployed",
                 notices::location(&reason.source, *line)
             );
             output::note(&format!(
