@@ -74,7 +74,6 @@ def apis() -> Iterator[Api]:
         "allowOrigin": ["*"],
         "allowMethods": ["*"],
         "allowHeaders": ["*"],
-        "allowCredentials": True,
     }
     listed = Differs("`allowHeaders` has `*`", "header.access-control-allow-headers", "*", "*\nX-Z")
     yield from both("any", anything, [*usual, simple("null"), preflight("PURGE", "X-Z", differs=[VARY, listed])])

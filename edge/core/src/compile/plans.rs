@@ -148,6 +148,7 @@ fn compile_plan(
         info: plan_info(plan),
         security,
         paths: plan.restricted_paths().cloned(),
+        except_paths: plan.except_paths.clone(),
         selection_rule,
         flows: compile_flows(&plan.flows, &format!("{path}.flows"), mode, ctx)?,
         traffic: Traffic::default(),

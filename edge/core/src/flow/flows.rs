@@ -2,7 +2,7 @@
 
 use std::{iter, ops::Range, sync::Arc};
 
-use tidegate_expression::{Condition, Requirements};
+use tidegate_expression::{Condition, Requirements, TargetUse};
 use tidegate_policy::{Exchange, Outcome, PathParameter, Phase, Services};
 
 use super::{
@@ -30,6 +30,10 @@ pub(crate) trait FlowObserver: std::fmt::Debug + Send + Sync {
 
 /// The enabled flows of one chain. A clone shares them.
 #[derive(Clone, Debug, Default)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "the properties are independent"
+)]
 pub struct Flows {
     flows: Arc<[CompiledFlow]>,
     mode: FlowMode,
@@ -38,6 +42,7 @@ pub struct Flows {
     has_parameters: bool,
     has_guards: bool,
     may_deny_by_audience: bool,
+    may_deny_by_target: bool,
 }
 
 impl Flows {
@@ -52,15 +57,15 @@ impl Flows {
             .iter()
             .filter_map(|flow| flow.http.as_ref())
             .any(|http| http.path.has_parameters());
+        let denying = || {
+            let flows = flows.iter().filter(|flow| flow.denies_access);
+            flows.filter_map(|flow| flow.condition.as_ref())
+        };
         Self {
             has_guards: flows.iter().any(|flow| flow.guard.is_some()),
-            may_deny_by_audience: flows.iter().any(|flow| {
-                flow.denies_access
-                    && flow
-                        .condition
-                        .as_ref()
-                        .is_some_and(Condition::may_search_audience)
-            }),
+            may_deny_by_audience: denying().any(Condition::may_search_audience),
+            may_deny_by_target: denying()
+                .any(|condition| condition.target_use() != TargetUse::None),
             flows: flows.into(),
             mode,
             observer: None,
@@ -100,7 +105,10 @@ impl Flows {
     #[must_use]
     #[inline]
     pub fn may_deny_other_reading(&self, exchange: &Exchange) -> bool {
-        self.has_guards && (self.may_deny_by_audience || exchange.overridden_method().is_some())
+        self.has_guards
+            && (self.may_deny_by_audience
+                || (self.may_deny_by_target && exchange.has_other_spellings())
+                || exchange.overridden_method().is_some())
     }
 
     /// How flows are chosen.
@@ -197,7 +205,8 @@ impl Flows {
             })
     }
 
-    /// Returns the flows among `positions` that deny access, and select the overridden method or a part of a single audience.
+    /// Returns the flows among `positions` that deny access, and select the overridden method, another spelling of the target
+    /// or a part of a single audience.
     #[must_use]
     pub fn denying_other_reading(
         &self,
@@ -214,14 +223,16 @@ impl Flows {
                 FlowMode::BestMatch => self.best_by_path(other).collect::<Vec<_>>(),
             })
             .unwrap_or_default();
-        let by_audience = |flow: &CompiledFlow| {
+        let by_condition = |flow: &CompiledFlow| {
             flow.condition.as_ref().is_some_and(|condition| {
                 flow.selector_mismatch(exchange).is_none()
-                    && condition.holds_inside_audience(exchange)
+                    && (condition.holds_inside_audience(exchange)
+                        || (exchange.holds_for_other_spelling(condition)
+                            && !condition.holds(exchange)))
             })
         };
         denying
-            .filter(|index| by_method.contains(index) || by_audience(&self.flows[*index]))
+            .filter(|index| by_method.contains(index) || by_condition(&self.flows[*index]))
             .collect()
     }
 

@@ -105,6 +105,14 @@ impl Attempt<'_> {
         plan.paths.as_ref().is_none_or(|paths| {
             let mut readings = self.exchange.request.path.interpretations();
             readings.all(|path| paths.contains(path))
+        }) && !self.is_excepted(plan)
+    }
+
+    #[inline]
+    fn is_excepted(&self, plan: &CompiledPlan) -> bool {
+        plan.except_paths.as_ref().is_some_and(|paths| {
+            let mut readings = self.exchange.request.path.interpretations();
+            readings.any(|path| paths.may_contain(path))
         })
     }
 
@@ -117,7 +125,7 @@ impl Attempt<'_> {
                 .as_ref()
                 .is_some_and(|paths| paths.contains(path))
         };
-        if plan.security.is_anonymous() || !readings.any(is_listed) {
+        if plan.security.is_anonymous() || self.is_excepted(plan) || !readings.any(is_listed) {
             return Decision::Skip(OTHER_PATH);
         }
         let cause = format!("plan {}: the path is ambiguous", plan.info.name.as_str());
@@ -367,7 +375,7 @@ impl Attempt<'_> {
         };
         let result = self.introspect(verifier, &token).await;
         let result = match &*result {
-            Ok(result) if result.is_active => result,
+            Ok(result) if verifier.is_acceptable(result, self.exchange) => result,
             Ok(_) => return Decision::Reject(NOT_ACCEPTED),
             Err(ResourceError::Overloaded(shed)) => return Decision::Chosen(Err((*shed).into())),
             // A missing or malformed response says nothing about the token.

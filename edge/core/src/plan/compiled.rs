@@ -19,6 +19,8 @@ pub struct CompiledPlan {
     pub security: Security,
     /// The paths to which it applies; `None` for all.
     pub paths: Option<PlanPaths>,
+    /// The paths to which it does not apply.
+    pub except_paths: Option<PlanPaths>,
     /// Must hold for the plan to be chosen.
     pub selection_rule: Option<Condition>,
     /// The plan's flows.

@@ -143,6 +143,7 @@ impl CompiledApi {
         };
         plan.security.is_anonymous()
             && plan.paths.is_none()
+            && plan.except_paths.is_none()
             && plan.selection_rule.is_none()
             && plan.flows.is_empty()
             && flows.is_empty()

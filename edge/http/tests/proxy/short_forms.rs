@@ -36,6 +36,22 @@ fn no_spelling_of_another_path_is_public() {
             ][..],
         ),
         (
+            open_plan("exceptPaths", &json!(["/admin", "/a:b"])),
+            &[
+                "/admin",
+                "/admin/users",
+                "/Admin",
+                "//admin",
+                "/;a/admin",
+                "/admin;a",
+                "/%2Fadmin",
+                "/%61dmin",
+                "/health/..%2Fadmin",
+                "/health/..;/admin",
+                "/a%3Ab",
+            ],
+        ),
+        (
             open_plan("selectionRule", &rule),
             &["/admin", "//admin", "/;a/admin", "/%2Fadmin"],
         ),
@@ -53,6 +69,17 @@ fn no_spelling_of_another_path_is_public() {
             );
         }
     }
+}
+
+#[test]
+fn the_only_plan_serves_no_excepted_path() {
+    let upstream = Upstream::echo("a");
+    let plan = open_plan("exceptPaths", &json!(["/admin"]));
+    let edge = Edge::serving(vec![short(
+        &json!({"target": upstream.url(), "plans": [plan]}),
+    )]);
+    let statuses = ["/admin", "/administrators"].map(|path| get(edge.address, path, &[]).status);
+    assert_eq!(statuses, [401, 200]);
 }
 
 #[test]
@@ -243,6 +270,61 @@ fn a_flow_that_denies_also_denies_head_and_other_letter_case() {
             status,
             "{method} {path}"
         );
+    }
+}
+
+#[test]
+fn a_condition_that_denies_holds_for_every_spelling_of_the_target() {
+    let upstream = Upstream::echo("a");
+    let deny = json!({"policy": "ip-filtering", "configuration": {"whitelistIps": ["192.0.2.1"]}});
+    for (condition, denied, admitted) in [
+        (
+            "#request.params.getFirst('u') == 'a@b c'",
+            &["/?u=a%40b%20c", "/?u=a@b+c"][..],
+            "/?u=a%2540b+c",
+        ),
+        (
+            "#request.pathInfo.startsWith('/admin')",
+            &["/;a/admin", "//admin", "/%2Fadmin"],
+            "/a;admin",
+        ),
+        (
+            "#request.path == '/café'",
+            &["/caf%C3%A9", "/caf%c3%a9;v=1"],
+            "/caf%C3%A9s",
+        ),
+        ("#request.pathInfos[1] == 'a:b'", &["/a%3Ab"], "/a%3Ac"),
+        // The author has decoded it, so the edge must not.
+        (
+            "T(java.net.URLDecoder).decode(#request.params['u'][0], 'UTF-8') != 'a+b'",
+            &["/?u=a+b"],
+            "/?u=a%2Bb",
+        ),
+    ] {
+        let condition = format!("{{{condition}}}");
+        let mut step = deny.clone();
+        step["condition"] = json!(condition);
+        let selectors = json!([{"type": "condition", "condition": condition}]);
+        for flow in [
+            json!({"request": [step]}),
+            json!({"selectors": selectors, "request": [deny]}),
+        ] {
+            let edge = Edge::serving(vec![short(
+                &json!({"target": upstream.url(), "flows": [flow]}),
+            )]);
+            for target in denied {
+                assert_eq!(
+                    get(edge.address, target, &[]).status,
+                    403,
+                    "{target} {flow}"
+                );
+            }
+            assert_eq!(
+                get(edge.address, admitted, &[]).status,
+                200,
+                "{admitted} {flow}"
+            );
+        }
     }
 }
 

@@ -95,6 +95,7 @@ pub(super) fn plan(security: Security) -> CompiledPlan {
         }),
         security,
         paths: None,
+        except_paths: None,
         selection_rule: None,
         flows: Flows::default(),
         traffic: Traffic::default(),

@@ -5,6 +5,8 @@ use tidegate_model::{Asset, Kind, Notice, Violation, manifests::ineffective_sett
 use tidegate_policies::secrets::{find_keys, find_secrets, redact_violations};
 
 use crate::{
+    shell_variables,
+    supported::unprintable_names,
     unmatched::check_methods,
     unresolved::{suppress_unresolved, unresolved},
     unused::UnusedParts,
@@ -38,6 +40,8 @@ pub fn undeployable_asset(document: &Value, asset: &Asset) -> Vec<Violation> {
             .any(|list| reason.path.starts_with(list))
     };
     reasons.extend(unresolved(document).into_iter().filter(is_executable));
+    reasons.extend(shell_variables::undeployable(asset.kind().kind(), document));
+    reasons.extend(unprintable_names(document));
     if matches!(asset, Asset::Organization(_)) {
         // One missing secret would stop every API, or let them run without these flows.
         let expected = "no secret: the organisation's flows accept none";

@@ -5,7 +5,7 @@ use tidegate_model::{lenient::Lenient as _, lenient_structs, schema::is_one_of};
 
 use crate::edition::{items_mut, take};
 
-/// Replaces a plan's `paths`, a selector's `headers` and the operator `SEGMENTS` in a canonical API by rules and patterns.
+/// Replaces a plan's `paths` and `exceptPaths`, a selector's `headers` and the operator `SEGMENTS` in a canonical API by rules and patterns.
 pub fn to_gravitee_terms(api: &mut Value) {
     restate_flows(api);
     for plan in items_mut(api, "plans") {
@@ -13,19 +13,33 @@ pub fn to_gravitee_terms(api: &mut Value) {
         if let Some(paths) =
             take(plan, "paths").filter(|paths| paths.is_array() && *paths != json!(["/"]))
         {
-            let paths = <&[Value]>::of(&paths).iter();
-            let paths: Vec<_> = paths
-                .map(|path| <&str>::of(path).trim_end_matches('/'))
-                .collect();
             // A backend can read an escape or a parameter as a way out of the path.
-            let pattern = format!(r"(\Q{}\E)(/[^%;]*)?", paths.join(r"\E|\Q"));
+            let pattern = format!("{}(/[^%;]*)?", any_of(&paths));
             require(
                 plan,
                 "selectionRule",
                 &format!("#request.pathInfo matches {}", quoted(&pattern)),
             );
         }
+        if let Some(paths) = take(plan, "exceptPaths").filter(Value::is_array) {
+            // A backend can read an escape, a parameter, a dot segment or an empty one as a way into the path.
+            let pattern = format!(
+                r"(?i)(?!{}(/|$))(?!.*(//|/\.\.?(/|$)))[^%;\\]*",
+                any_of(&paths)
+            );
+            let rule = format!("#request.pathInfo matches {}", quoted(&pattern));
+            require(plan, "selectionRule", &rule);
+        }
     }
+}
+
+/// Returns a regular expression for a list of literal paths.
+fn any_of(paths: &Value) -> String {
+    let paths: Vec<_> = <&[Value]>::of(paths)
+        .iter()
+        .map(|path| <&str>::of(path).trim_end_matches('/'))
+        .collect();
+    format!(r"(\Q{}\E)", paths.join(r"\E|\Q"))
 }
 
 lenient_structs! {

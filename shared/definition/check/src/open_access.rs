@@ -1,91 +1,163 @@
-//! Warns of plans and CORS settings that admit more clients than their author is likely to mean.
+//! Finds plans that admit more clients than their author is likely to mean.
 
 use tidegate_model::{
-    Api, Notice, NoticeCode,
-    api::{Listener, Plan, PlanMode, SecurityKind},
+    Api, Notice, NoticeCode, Violation,
+    api::{Listener, Plan, PlanMode, PlanPaths, SecurityKind},
 };
 use tidegate_policies::access::jwt::{JwtConfig, KeyResolver};
 
 use crate::lint::Lint;
 
+const PUBLIC_PATHS: &str = "the public paths, as in `paths: [/health]`, or `paths: [/]` for all";
+
 pub(crate) fn check(lint: &mut Lint<'_>) {
-    let (api, notices) = (lint.api, &mut lint.notices);
-    let mut warn = |path: String, message: &str, remedy: &str| {
-        notices.push(Notice::new(NoticeCode::OpenAccess, path, message).with_remedy(remedy));
-    };
-    let plans = api.plans.iter().enumerate();
-    for (index, plan) in plans.filter(|(_, plan)| plan.status.is_served()) {
-        if let Some(protected) = bypassed_plan(api, plan) {
-            let message = format!(
-                "every path is open without the credentials of the plan {:?}; a plan's flows do not restrict it",
-                protected.name
-            );
-            let remedy =
-                "List the public paths, as in `paths: [/health]`, or `paths: [/]` for all.";
-            warn(format!("plans[{index}]"), &message, remedy);
-        }
-        if let Some(other) = plan_for_same_paths(api, plan) {
-            let message = format!(
-                "these paths only select the plan: a token that the plan {:?} accepts can reach them too",
-                other.name
-            );
-            let remedy = "Protect them with a `jwt` or `oauth2` step in a flow.";
-            warn(format!("plans[{index}].paths"), &message, remedy);
-        }
-        // An MCP API checks the audience itself.
-        if accepts_any_audience(plan) && api.mcp().is_none() {
-            let message = "accepts the tokens that the provider has issued for any other API";
-            warn(
-                format!("plans[{index}].security"),
-                message,
-                "Set `issuer` and `audiences`.",
-            );
-        }
+    let api = lint.api;
+    for (index, protected) in unrestricted_keyless_plans(api) {
+        let notice = Notice::new(
+            NoticeCode::OpenAccess,
+            format!("plans[{index}]"),
+            is_open(protected),
+        );
+        lint.notices
+            .push(notice.with_remedy(format!("List {PUBLIC_PATHS}.")));
     }
-    for (index, listener) in api.listeners.iter().enumerate() {
-        if let Listener::Http(http) = listener
-            && let Some(cors) = &http.cors
-            && cors.allow_credentials
-            && cors.allow_origin.iter().any(|origin| origin == "*")
-        {
-            let message =
-                "with `allowCredentials`, every site can call the API with a user's cookies";
-            warn(
-                format!("listeners[{index}].cors.allowOrigin"),
-                message,
-                "List the origins.",
-            );
-        }
+    // An MCP API checks the audience itself.
+    for (index, _) in
+        served_plans(api).filter(|(_, plan)| accepts_any_audience(plan) && api.mcp().is_none())
+    {
+        let message = "accepts the tokens that the provider has issued for any other API";
+        let notice = Notice::new(
+            NoticeCode::OpenAccess,
+            format!("plans[{index}].security"),
+            message,
+        );
+        lint.notices
+            .push(notice.with_remedy("Set `issuer` and `audiences`."));
     }
 }
 
-/// Returns a plan with credentials whose edges also serve all requests under the keyless `plan`.
-fn bypassed_plan<'a>(api: &'a Api, plan: &Plan) -> Option<&'a Plan> {
-    let is_open = plan.has_security(SecurityKind::KeyLess)
-        && plan.paths.is_none()
-        && plan.selection_rule.is_none();
-    let others = if is_open { &api.plans[..] } else { &[] };
-    others.iter().find(|other| {
-        other.status.is_served()
-            && other.mode == PlanMode::Standard
+/// Lists what only `tidegate/v2` rejects. In Gravitee, a keyless plan beside a protected one is the usual free tier.
+pub(crate) fn violations_of_v2(api: &Api) -> impl Iterator<Item = Violation> {
+    unrestricted_keyless_plans(api).map(|(index, protected)| {
+        Violation::with_reason(format!("plans[{index}]"), &is_open(protected), PUBLIC_PATHS)
+    })
+}
+
+/// Lists the plans that serve a path which another plan seems to protect, and the exceptions that miss their path.
+pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
+    let mut blockers = Vec::new();
+    for (index, plan) in served_plans(api) {
+        if let Some((protected, path)) = bypassed_path(api, plan) {
+            let reason = format!(
+                "the plan also serves {path}, without the credentials of the plan {:?}",
+                protected.name
+            );
+            let own: Vec<_> = plan
+                .restricted_paths()
+                .map_or_else(|| vec!["/"], |paths| paths.iter().collect());
+            let expected = format!(
+                "`exceptPaths: [{path}]`, or `paths: [{}, {path}]` to share it",
+                own.join(", ")
+            );
+            blockers.push(Violation::with_reason(
+                format!("plans[{index}]"),
+                &reason,
+                expected,
+            ));
+        }
+        let mut excepted = plan.except_paths.iter().flat_map(PlanPaths::iter);
+        if let Some((path, rest)) =
+            excepted.find_map(|path| Some((path, after_listener(api, path)?)))
+        {
+            let expected = format!("{rest}: these paths follow the API's");
+            blockers.push(Violation::new(
+                format!("plans[{index}].exceptPaths"),
+                path,
+                expected,
+            ));
+        }
+    }
+    blockers
+}
+
+/// Returns the position of each keyless plan that does not say which paths it serves, with a protected plan that it bypasses.
+pub(crate) fn unrestricted_keyless_plans(api: &Api) -> impl Iterator<Item = (usize, &Plan)> {
+    let unrestricted = served_plans(api).filter(|(_, plan)| {
+        plan.has_security(SecurityKind::KeyLess)
+            && plan.paths.is_none()
+            && plan.except_paths.is_none()
+            && plan.selection_rule.is_none()
+    });
+    // TCP connections have no paths.
+    let has_paths = !api
+        .listeners
+        .iter()
+        .any(|listener| matches!(listener, Listener::Tcp(_)));
+    unrestricted
+        .filter(move |_| has_paths)
+        .filter_map(|(index, plan)| Some((index, protected_plans_beside(api, plan).next()?)))
+}
+
+fn is_open(protected: &Plan) -> String {
+    format!(
+        "every path is open without the credentials of the plan {:?}; a plan's flows do not restrict it",
+        protected.name
+    )
+}
+
+fn served_plans(api: &Api) -> impl Iterator<Item = (usize, &Plan)> {
+    let plans = api.plans.iter().enumerate();
+    plans.filter(|(_, plan)| plan.status.is_served() && plan.mode == PlanMode::Standard)
+}
+
+/// Returns the other plans with credentials that may have an edge in common with `plan`.
+fn protected_plans_beside<'a>(api: &'a Api, plan: &Plan) -> impl Iterator<Item = &'a Plan> {
+    served_plans(api).map(|(_, other)| other).filter(|other| {
+        other.id != plan.id
             && !other.has_security(SecurityKind::KeyLess)
             && (plan.tags.is_empty() || !plan.tags.is_disjoint(&other.tags))
     })
 }
 
-/// Returns a plan for all paths that checks the same kind of token as `plan`, with other settings.
-fn plan_for_same_paths<'a>(api: &'a Api, plan: &Plan) -> Option<&'a Plan> {
-    let security = plan.security.as_ref().filter(|security| {
-        matches!(security.kind, SecurityKind::Jwt | SecurityKind::OAuth2)
-            && plan.restricted_paths().is_some()
-    })?;
-    api.plans.iter().find(|other| {
-        other.status.is_served()
-            && other.paths.is_none()
-            && other.security.as_ref().is_some_and(|other| {
-                other.kind == security.kind && other.configuration != security.configuration
-            })
+/// Returns a protected plan with one of its paths, which `plan` serves without listing it.
+fn bypassed_path<'a>(api: &'a Api, plan: &Plan) -> Option<(&'a Plan, &'a str)> {
+    // Such a rule may keep the plan from that path.
+    if plan
+        .selection_rule
+        .as_deref()
+        .is_some_and(|rule| rule.contains("request.path"))
+    {
+        return None;
+    }
+    let is_listed = |path: &str| {
+        plan.paths
+            .iter()
+            .flat_map(PlanPaths::iter)
+            .any(|own| own == path)
+    };
+    protected_plans_beside(api, plan).find_map(|protected| {
+        let mut paths = protected.restricted_paths()?.iter();
+        Some((
+            protected,
+            paths.find(|path| plan.has_path(path) && !is_listed(path))?,
+        ))
     })
+}
+
+/// Returns the rest of a path that begins with that of a listener.
+fn after_listener<'p>(api: &Api, path: &'p str) -> Option<&'p str> {
+    let listeners = api.listeners.iter().filter_map(|listener| match listener {
+        Listener::Http(http) => Some(&http.paths),
+        _ => None,
+    });
+    listeners
+        .flatten()
+        .map(|listened| listened.path.trim_end_matches('/'))
+        .filter(|prefix| !prefix.is_empty())
+        .find_map(|prefix| {
+            path.strip_prefix(prefix)
+                .filter(|rest| rest.starts_with('/'))
+        })
 }
 
 fn accepts_any_audience(plan: &Plan) -> bool {

@@ -1,4 +1,4 @@
-//! Warns of passwords that look like a hash or a variable, but are compared as text.
+//! Warns of passwords that look like a hash, but are compared as text.
 
 use tidegate_model::{Notice, NoticeCode};
 use tidegate_policies::normalized;
@@ -6,9 +6,9 @@ use tidegate_policies::normalized;
 use crate::lint::Lint;
 
 const INLINE_USERS: &str = "auth-provider-inline-resource";
-/// How the hashes of `htpasswd` and `crypt` begin, and the variables of shells.
-const PREFIXES: [&str; 10] = [
-    "$2a$", "$2b$", "$2y$", "$apr1$", "$argon2", "$1$", "$5$", "$6$", "{SHA}", "${",
+/// How the hashes of `htpasswd` and `crypt` begin.
+const PREFIXES: [&str; 9] = [
+    "$2a$", "$2b$", "$2y$", "$apr1$", "$argon2", "$1$", "$5$", "$6$", "{SHA}",
 ];
 
 pub(crate) fn check(lint: &mut Lint<'_>) {
@@ -23,7 +23,7 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
             let password = user.get("password").and_then(|password| password.as_str());
             if password.is_some_and(|text| PREFIXES.iter().any(|prefix| text.starts_with(prefix))) {
                 let path = format!("resources[{index}].configuration.users[{position}].password");
-                let message = "this text itself is the password: edges neither check hashes nor substitute variables";
+                let message = "this text itself is the password: edges do not check hashes";
                 let remedy = "Refer to a secret, as in `{#secrets.get('/files/users:ada')}`.";
                 notices
                     .push(Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy));

@@ -35,7 +35,7 @@ fn takes_all_requests(first: &Plan, later: &Plan) -> bool {
     first.status.is_served()
         && first.has_security(SecurityKind::KeyLess)
         && later.has_security(SecurityKind::KeyLess)
-        && first.restricted_paths().is_none()
+        && first.has_all_paths()
         && first
             .selection_rule
             .as_deref()

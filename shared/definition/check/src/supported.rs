@@ -6,14 +6,17 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Violation,
+    Kind, Violation,
     api::{Api, ApiKind, HTTP_PROXY, KafkaEndpoint, KafkaSasl, ListenerKind, MCP, TCP_PROXY},
     document::unknown_security_settings,
     gateway::KEYLESS_API_PREFIX,
-    validate::deployable,
+    validate::{deployable, find_strings},
 };
 
-use crate::{addresses, messages, unresolved::unresolved};
+use crate::{
+    addresses, limits::VIOLATIONS_MAX, messages, open_access, origins, shell_variables,
+    unresolved::unresolved,
+};
 
 /// Lists the deployment blockers of a definition. `document` is the part sent to edges, `api` its
 /// parsed form.
@@ -40,6 +43,10 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     reasons.extend(unknown_security_settings(document));
     check_discovery_providers(api, &mut reasons);
     reasons.extend(unresolved(document));
+    reasons.extend(open_access::undeployable(api));
+    reasons.extend(origins::undeployable(api));
+    reasons.extend(shell_variables::undeployable(Kind::Api, document));
+    reasons.extend(unprintable_names(document));
     reasons.extend(crate::dynamic_values::property_violations(api));
     if api.id.as_str().starts_with(KEYLESS_API_PREFIX) {
         let expected = format!(
@@ -51,6 +58,21 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     addresses.retain(|address| reasons.iter().all(|reason| reason.path != address.path));
     reasons.extend(addresses);
     reasons
+}
+
+/// Finds the names of plans, flows, steps and endpoints that would control a terminal which shows a log.
+pub(crate) fn unprintable_names(document: &Value) -> impl Iterator<Item = Violation> {
+    let texts = find_strings(document, |text| text.contains(char::is_control)).into_iter();
+    texts
+        .filter(|(path, _)| path.ends_with("].name") && !path.contains("onfiguration"))
+        .take(VIOLATIONS_MAX)
+        .map(|(path, name)| {
+            Violation::new(
+                path,
+                format!("{name:?}"),
+                "a name without control characters",
+            )
+        })
 }
 
 /// Finds entrypoints and endpoints whose type does not match the listener. An edge would

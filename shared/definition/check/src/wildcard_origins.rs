@@ -4,6 +4,10 @@
 const LABELS: &str = "[a-z0-9_.-]+";
 const PORT: &str = "[0-9]+";
 
+/// What is expected instead of an origin that any site can have.
+pub(crate) const CREDENTIALS_NEED_NAMES: &str =
+    "the origins by name: with `allowCredentials`, every site could act for your users";
+
 /// Returns the origin as a listener stores it, or what is expected instead.
 pub(crate) fn origin_pattern(origin: &str, has_credentials: bool) -> Result<String, &'static str> {
     const FORM: &str = "a scheme and a host without a path, such as https://shop.example.com, https://*.example.com or http://localhost:*";
@@ -13,9 +17,7 @@ pub(crate) fn origin_pattern(origin: &str, has_credentials: bool) -> Result<Stri
         _ => (authority, None),
     };
     if host == "*" && has_credentials {
-        return Err(
-            "the origins by name: with `allowCredentials`, every site could act for your users",
-        );
+        return Err(CREDENTIALS_NEED_NAMES);
     }
     if origin == "*" {
         return Ok(origin.to_owned());

@@ -32,7 +32,8 @@ pub use program::SecretUse;
 pub use requirements::{EvalCost, Requirements};
 pub use scope::{Key, Lookup, ParsedBody, SECRETS, Scope, Segment, TimeAndRandom};
 pub use template::{
-    Condition, ConditionEffect, EntryReads, EvaluatedPart, Piece, Template, UnguardedValues,
+    Condition, ConditionEffect, EntryReads, EvaluatedPart, Piece, TargetUse, Template,
+    UnguardedValues,
 };
 pub use tidegate_xpath::TreeCache;
 pub use value::{Object, Text, Value, ValueMap, parse_document, parse_json, parse_xml};

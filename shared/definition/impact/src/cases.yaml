@@ -22,6 +22,15 @@ a public path is replaced:
   findings:
     - breaking, the plan Open now serves only /docs.
     - breaking, the plan Open serves /docs instead of /health.
+a path is excepted:
+  after: &excepted {plans: [{exceptPaths: [/admin]}]}
+  findings:
+    - breaking, the plan Partners now serves only the API except /admin.
+an exception is narrowed:
+  before: *excepted
+  after: {plans: [{exceptPaths: [/admin/users]}]}
+  findings:
+    - breaking, the plan Partners serves the API except /admin/users instead of the API except /admin.
 a keyed plan is added:
   before: {plans: [*open]}
   after: {plans: [{}, *open]}

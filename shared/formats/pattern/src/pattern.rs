@@ -167,13 +167,22 @@ impl Pattern {
 
     /// Returns the named groups with their indexes.
     pub fn names(&self) -> impl Iterator<Item = (usize, &str)> {
-        let names: Box<dyn Iterator<Item = Option<&str>>> = match &self.engine {
-            Engine::Linear(regex) => Box::new(regex.capture_names()),
-            Engine::Backtracking(regex) => Box::new(regex.names()),
-        };
-        names
+        self.groups()
             .enumerate()
             .filter_map(|(position, name)| Some((position, name?)))
+    }
+
+    /// Returns the number of groups, including the whole match.
+    #[must_use]
+    pub fn group_count(&self) -> usize {
+        self.groups().count()
+    }
+
+    fn groups(&self) -> Box<dyn Iterator<Item = Option<&str>> + '_> {
+        match &self.engine {
+            Engine::Linear(regex) => Box::new(regex.capture_names()),
+            Engine::Backtracking(regex) => Box::new(regex.names()),
+        }
     }
 }
 

@@ -21,7 +21,7 @@ import { PlanLimit } from "../design/LimitFields";
 import { QUOTA, RATE_LIMIT } from "../design/limits";
 import { hasHttpRequests } from "../design/listeners";
 import { usePlanActions } from "./actions";
-import { Approval, PlanPaths } from "./PlanFields";
+import { Approval, ExceptedPaths, PlanPaths } from "./PlanFields";
 import { PlanStatus, securityName, securityOf } from "./states";
 
 export function Component(): ReactNode {
@@ -71,6 +71,7 @@ export function Component(): ReactNode {
           {hasRequests && (
             <Fragment key={id}>
               <PlanPaths path={at()} isKeyless={security === "key-less"} />
+              <ExceptedPaths path={at()} />
               <PlanLimit path={at()} kind={RATE_LIMIT} label="Rate limit" />
               <PlanLimit path={at()} kind={QUOTA} label="Quota" />
             </Fragment>

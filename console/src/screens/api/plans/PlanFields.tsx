@@ -61,6 +61,18 @@ export function PlanPaths({ path, isKeyless }: { path: Path; isKeyless: boolean 
   );
 }
 
+export function ExceptedPaths({ path }: { path: Path }): ReactNode {
+  return (
+    <ValuesField
+      path={[...path, "exceptPaths"]}
+      label="Except"
+      placeholder="None"
+      hasNames
+      description="The plan does not apply to these, such as /admin, or to the paths below them."
+    />
+  );
+}
+
 /** Says that a keyless plan makes the credentials of the others optional. */
 export function StillOpen({ plans }: { plans: Json[] }): ReactNode {
   const served = plans.filter(isServed);

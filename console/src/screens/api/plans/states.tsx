@@ -39,7 +39,7 @@ export function isServed(plan: Json): boolean {
 /** Returns whether a plan admits every request without a credential. */
 export function isOpen(plan: Json): boolean {
   const paths = listAt(plan, "paths");
-  const hasAllPaths = paths.length === 0 || paths.includes("/");
+  const hasAllPaths = (paths.length === 0 || paths.includes("/")) && listAt(plan, "exceptPaths").length === 0;
   return securityOf(plan) === "key-less" && hasAllPaths && !textAt(plan, "selectionRule");
 }
 

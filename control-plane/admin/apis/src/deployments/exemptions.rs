@@ -88,6 +88,7 @@ fn without_access_rules(mut definition: Value) -> Value {
     let plans = root.get_mut("plans").and_then(Value::as_array_mut);
     for plan in plans.into_iter().flatten().filter_map(Value::as_object_mut) {
         plan.remove("paths");
+        plan.remove("exceptPaths");
         if let Some(Value::Object(security)) = plan.get_mut("security") {
             security.remove("configuration");
         }

@@ -119,7 +119,7 @@ impl<'a> Served<'a> {
     fn route_snippet(&self, plan: &Plan, security: &PlanSecurity) -> Option<Snippet> {
         let route = self.routes.iter().find(|route| {
             (plan.tags.is_empty() || plan.tags.iter().any(|tag| fold(tag) == route.tag))
-                && plan.paths.iter().all(|paths| paths.contains(&route.path))
+                && plan.has_path(&route.path)
                 && (route.is_https || security.kind != SecurityKind::Mtls)
         })?;
         let url = self

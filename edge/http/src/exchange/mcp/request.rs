@@ -218,7 +218,7 @@ impl Mcp<'_> {
                 .any(|name| name == parameter.name.as_str())
             {
                 query.remove(&parameter.name);
-                query.append_received(parameter.name.clone(), parameter.value.clone());
+                query.push(parameter.clone());
             }
         }
         (request.method, request.path, request.query) = (

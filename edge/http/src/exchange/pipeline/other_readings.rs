@@ -1,5 +1,5 @@
-//! Lets the flows that select an overridden method, or a part of a single audience, deny a request. They run on a copy, so
-//! that they grant nothing.
+//! Lets the flows that select an overridden method, another spelling of the target or a part of a single audience deny a
+//! request. They run on a copy, so that they grant nothing.
 
 use std::ops::Range;
 

@@ -3,6 +3,8 @@
 use serde_json::{Value, json};
 use tidegate_model::{Kind, Notice, SourceDocument};
 
+use tidegate_pattern::Pattern;
+
 use super::{
     convert_to_v2, parse_for_level,
     tests::{PROXY, api, assert_errors, manifest},
@@ -199,6 +201,56 @@ fn gravitee_gets_valid_rules_instead_of_paths_and_headers() {
     assert!(lacking.contains("endpointGroup"), "{lacking}");
 }
 
+#[test]
+fn a_keyless_plan_beside_a_protected_one_states_its_paths() {
+    let plans = |paths: &str| {
+        format!(
+            "{PROXY}, plans: [{{name: k, security: api-key}}, {{name: o, security: key-less{paths}}}]"
+        )
+    };
+    let errors = crate::parse_source("a.yaml", manifest("Api", &plans("")).as_bytes()).unwrap_err();
+    assert!(
+        matches!(&errors[..], [only] if only.path == "plans[1]" && only.expected.contains("paths: [/]")),
+        "{errors:?}"
+    );
+    assert_eq!(
+        check(&api(&plans(", exceptPaths: [/admin]")), &[]).notices,
+        []
+    );
+
+    let mut stored = api(&plans(", paths: [/]"));
+    stored["plans"][1].as_object_mut().unwrap().remove("paths");
+    assert_eq!(
+        check(&stored, &[]).notices[0].code.to_string(),
+        "open-access"
+    );
+    assert_eq!(exported(&stored)["plans"][1]["paths"], json!(["/"]));
+}
+
+#[test]
+fn gravitee_gets_a_rule_instead_of_excepted_paths() {
+    let mut canonical = api(&format!(
+        "{PROXY}, plans: [{{name: o, security: key-less, exceptPaths: [/admin]}}]"
+    ));
+    to_gravitee_terms(&mut canonical);
+    let rule = canonical["plans"][0]["selectionRule"].as_str().unwrap();
+    let pattern = Pattern::compile_whole(rule.split('\'').nth(1).unwrap()).unwrap();
+    for path in ["", "/", "/administrators", "/a/admin", "/.well-known/a"] {
+        assert!(pattern.is_match(path).unwrap(), "{path}");
+    }
+    for path in [
+        "/admin",
+        "/Admin/a",
+        "//admin",
+        "/%61dmin",
+        "/admin;a",
+        "/a/../admin",
+        "/./admin",
+    ] {
+        assert!(!pattern.is_match(path).unwrap(), "{path}");
+    }
+}
+
 /// Each specification must get one warning, with this code and with this text in its remedy.
 fn assert_warnings(cases: &[(String, &str, &str)]) {
     for (spec, code, remedy) in cases {
@@ -225,31 +277,13 @@ fn settings_of_access_that_misbehave_get_a_warning() {
         )
     };
     let jwt = "{name: j, security: {type: jwt, configuration: {publicKeyResolver: JWKS_URL, resolverParameter: 'https://id.test'}}}";
-    let users = "{name: u, type: auth-provider-inline-resource, configuration: {users: [{username: a, password: '${PASSWORD}'}]}}";
+    let users = "{name: u, type: auth-provider-inline-resource, configuration: {users: [{username: a, password: '$apr1$hash'}]}}";
     assert_warnings(&[
-        (
-            plans("{name: o, security: key-less}, {name: k, security: api-key}"),
-            "open-access",
-            "paths",
-        ),
         (plans(jwt), "open-access", "audiences"),
-        (
-            plans(
-                "{name: a, paths: [/admin], security: {type: jwt, configuration: {issuer: 'https://id.test', audiences: [admin]}}}, \
-                 {name: u, security: {type: jwt, configuration: {issuer: 'https://id.test', audiences: [shop]}}}",
-            ),
-            "open-access",
-            "step in a flow",
-        ),
         (
             plans("{name: o, security: key-less, paths: [/a/up]}"),
             "never-matches",
             "`/up`",
-        ),
-        (
-            cors("allowOrigin: ['*'], allowMethods: [GET], allowCredentials: true"),
-            "open-access",
-            "origins",
         ),
         (
             cors("allowOrigin: ['https://*.a.test'], allowMethods: [GET]"),

@@ -1,16 +1,26 @@
 //! Checks a document by itself, and takes the warnings that `tidegate/v2` does not allow as errors.
 
 use tidegate_model::{
-    Asset, Kind, Notice, NoticeCode, SourceDocument, Violation,
+    Api, Asset, Kind, Notice, NoticeCode, SourceDocument, Violation,
     declared_kinds::manifest_violations, document::unsupported, manifests::ineffective_settings,
 };
 
-use crate::{api::check, asset::check_asset, limits::VIOLATIONS_MAX};
+use crate::{api::check, asset::check_asset, limits::VIOLATIONS_MAX, open_access};
 
 /// Lists everything that keeps a document from being stored as `tidegate/v2`, apart from unknown names.
 pub(super) fn violations(document: &SourceDocument) -> Vec<Violation> {
     let (violations, notices) = findings(document);
-    merge(violations, errors(notices))
+    let is_open = notices
+        .iter()
+        .any(|notice| notice.code == NoticeCode::OpenAccess);
+    let mut errors = errors(notices);
+    if is_open
+        && let SourceDocument::Api(api) = document
+        && let Ok(api) = Api::from_canonical(&api.canonical)
+    {
+        errors.extend(open_access::violations_of_v2(&api));
+    }
+    merge(violations, errors)
 }
 
 /// Adds the violations of a later check, except those of fields that have one already.

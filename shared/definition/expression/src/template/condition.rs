@@ -24,6 +24,32 @@ pub struct Condition {
     /// Whether its user must fail if it cannot be evaluated, instead of taking it as false.
     pub is_strict: bool,
     may_search_audience: bool,
+    target_use: TargetUse,
+}
+
+/// How a condition reads the path and the query of a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TargetUse {
+    /// It reads neither.
+    None,
+    /// It compares them with plain text.
+    Plain,
+    /// It decodes them itself, or compares them with encoded text.
+    Encoded,
+}
+
+impl TargetUse {
+    fn of(template: &Template, source: &str) -> Self {
+        let names = ["path", "paths", "pathInfo", "pathInfos", "params", "uri"];
+        let mut variables = template.variables();
+        if !variables.any(|read| matches!(read, ("request", name) if name.is_none_or(|name| names.contains(&name)))) {
+            Self::None
+        } else if source.contains("URLDecoder") || source.contains('%') {
+            Self::Encoded
+        } else {
+            Self::Plain
+        }
+    }
 }
 
 /// What a condition means for access. That decides how it treats a request which can be read in two ways.
@@ -31,7 +57,8 @@ pub struct Condition {
 pub enum ConditionEffect {
     /// Only the client's method and whole audiences count.
     Unknown,
-    /// It selects a step that denies access, so its user also evaluates it for an overridden method and inside an audience.
+    /// It selects a step that denies access, so its user also evaluates it for an overridden method, for other spellings of
+    /// the target, and inside an audience.
     Denies,
     /// It admits the caller, so it must also hold inside an audience.
     Admits,
@@ -81,6 +108,7 @@ impl Condition {
         compiled
             .map(|template| Self {
                 may_search_audience,
+                target_use: TargetUse::of(&template, text),
                 ..Self::from_template(template)
             })
             .map_err(|error| CompileError {
@@ -98,6 +126,7 @@ impl Condition {
             effect: ConditionEffect::Unknown,
             is_strict: false,
             may_search_audience: false,
+            target_use: TargetUse::None,
         }
     }
 
@@ -153,6 +182,12 @@ impl Condition {
     #[must_use]
     pub fn may_search_audience(&self) -> bool {
         self.may_search_audience
+    }
+
+    /// Returns how the condition reads the path and the query.
+    #[must_use]
+    pub fn target_use(&self) -> TargetUse {
+        self.target_use
     }
 
     /// Returns `true` if the condition holds only when its searches look inside the text of a single audience.

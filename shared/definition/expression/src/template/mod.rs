@@ -13,6 +13,6 @@ mod unguarded;
 mod url;
 
 pub use compiled::{EvaluatedPart, Piece, Template};
-pub use condition::{Condition, ConditionEffect};
+pub use condition::{Condition, ConditionEffect, TargetUse};
 pub use entries::EntryReads;
 pub use unguarded::UnguardedValues;

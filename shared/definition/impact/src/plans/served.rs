@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use tidegate_model::api::{Plan, PlanMode, SecurityKind};
+use tidegate_model::api::{Plan, PlanMode, PlanPaths, SecurityKind};
 use tidegate_policies::find_security;
 
 use crate::{
@@ -98,7 +98,7 @@ impl<'a> ServedPlans<'a> {
             .take(plan.position)
             .filter(|one| one.security.is_some());
         // A public path is served despite an invalid credential.
-        let yields = plan.is_keyless() && plan.plan.paths.is_none();
+        let yields = plan.is_keyless() && plan.plan.restricted_paths().is_none();
         earlier
             .filter(|one| one.has_strict_rule() || (yields && !one.is_keyless()))
             .collect()
@@ -127,18 +127,29 @@ impl ServedPlan<'_> {
     }
 
     pub(super) fn covers_paths(&self, other: &ServedPlan<'_>) -> bool {
-        match (self.plan.restricted_paths(), other.plan.restricted_paths()) {
+        let has_paths = match (self.plan.restricted_paths(), other.plan.restricted_paths()) {
             (None, _) => true,
             (Some(_), None) => false,
             (Some(own), Some(other)) => other.iter().all(|path| own.contains(path)),
-        }
+        };
+        let excepts_served_path = self.plan.except_paths.as_ref().is_some_and(|excepted| {
+            let mut listed = other.plan.paths.iter().flat_map(PlanPaths::iter);
+            excepted.iter().any(|path| other.plan.has_path(path))
+                || listed.any(|path| excepted.may_contain(path) && other.plan.has_path(path))
+        });
+        has_paths && !excepts_served_path
     }
 
-    /// Names its paths, or else the whole API.
+    /// Names its paths, or else the whole API, and the exceptions.
     pub(super) fn reach(&self) -> String {
-        match self.plan.restricted_paths() {
-            Some(paths) => paths.iter().collect::<Vec<_>>().join(", "),
-            None => "the API".to_owned(),
+        let list = |paths: &PlanPaths| paths.iter().collect::<Vec<_>>().join(", ");
+        let served = self
+            .plan
+            .restricted_paths()
+            .map_or_else(|| "the API".to_owned(), list);
+        match &self.plan.except_paths {
+            Some(excepted) => format!("{served} except {}", list(excepted)),
+            None => served,
         }
     }
 

@@ -35,6 +35,8 @@ pub struct Plan {
     pub needs_approval: bool,
     /// The paths to which it applies, if they are written.
     pub paths: Option<PlanPaths>,
+    /// The paths to which it does not apply.
+    pub except_paths: Option<PlanPaths>,
     /// An expression: the plan is chosen only if it holds.
     pub selection_rule: Option<String>,
     /// What happens if that rule fails to evaluate.
@@ -158,6 +160,22 @@ impl Plan {
         self.paths.as_ref().filter(|paths| !paths.is_all())
     }
 
+    /// Returns whether neither `paths` nor `exceptPaths` restricts it.
+    #[must_use]
+    pub fn has_all_paths(&self) -> bool {
+        self.restricted_paths().is_none() && self.except_paths.is_none()
+    }
+
+    /// Returns whether it applies to a path below the API's, as far as `paths` and `exceptPaths` decide.
+    #[must_use]
+    pub fn has_path(&self, path: &str) -> bool {
+        self.paths.iter().all(|paths| paths.contains(path))
+            && !self
+                .except_paths
+                .iter()
+                .any(|paths| paths.may_contain(path))
+    }
+
     /// Returns whether its clients authenticate in this way.
     #[must_use]
     pub fn has_security(&self, kind: SecurityKind) -> bool {
@@ -181,6 +199,9 @@ impl Plan {
                 .and_then(|field| field.value().as_str())
                 .is_some_and(|label| is_same_label(label, "manual")),
             paths: at.field(&plan::paths).map(|paths| PlanPaths::read(&paths)),
+            except_paths: at
+                .field(&plan::exceptPaths)
+                .map(|paths| PlanPaths::read(&paths)),
             on_expression_error: at.label(&plan::onExpressionError, OnExpressionError::Default),
             selection_rule: at
                 .text(&plan::selectionRule, limits::LONG_TEXT)

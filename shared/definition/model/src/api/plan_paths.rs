@@ -1,4 +1,6 @@
-//! The paths to which a plan is restricted.
+//! The paths to which a plan is restricted, or from which it is kept.
+
+use percent_encoding::percent_decode_str;
 
 use crate::{limits, read::JsonCursor};
 
@@ -10,7 +12,7 @@ impl PlanPaths {
     pub(super) fn read(at: &JsonCursor<'_>) -> Self {
         // An empty list is more likely a mistake of a template than a wish to serve every path.
         if at.value().as_array().is_some_and(Vec::is_empty) {
-            at.fail("at least one path, or no `paths` for a plan that serves all");
+            at.fail("at least one path, or no such field for a plan that serves all");
         }
         let read = |item: &JsonCursor<'_>| {
             let path = item.as_text(limits::URL)?;
@@ -28,7 +30,7 @@ impl PlanPaths {
     }
 
     /// Returns whether they include the root, and so restrict nothing.
-    pub(super) fn is_all(&self) -> bool {
+    pub(crate) fn is_all(&self) -> bool {
         self.iter().any(str::is_empty)
     }
 
@@ -38,6 +40,19 @@ impl PlanPaths {
         let is_below = |rest: &str| rest.is_empty() || (rest.starts_with('/') && !can_ascend(rest));
         self.iter()
             .any(|own| path.strip_prefix(own).is_some_and(is_below))
+    }
+
+    /// Returns whether a backend may read `path` as one of them, or as a path below one.
+    #[must_use]
+    pub fn may_contain(&self, path: &str) -> bool {
+        let is_below = |own: &str| {
+            let mut rest = percent_decode_str(path);
+            percent_decode_str(own).all(|byte| {
+                rest.next()
+                    .is_some_and(|sent| sent.eq_ignore_ascii_case(&byte))
+            }) && matches!(rest.next(), None | Some(b'/'))
+        };
+        self.iter().any(is_below) || can_ascend(path)
     }
 }
 

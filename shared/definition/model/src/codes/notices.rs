@@ -38,8 +38,6 @@ codes! {
             => "Use one of the values that `tidegate explain` lists for the field.",
         EmptyGroup = "empty-group": "An endpoint group has no endpoints, so requests that are routed to it fail."
             => "Add an endpoint, or remove the group.",
-        EncodedParameter = "encoded-parameter": "The condition of a protective step compares a query parameter with a text that clients can percent-encode."
-            => "Decode the value with `T(java.net.URLDecoder).decode(value, 'UTF-8')`.",
         ExactButOpen = "exact-but-open": "An exact limit admits every request while its counter is unreachable."
             => "Set `onUnreachable: closed`, or choose another `mode`.",
         GraviteeDifference = "gravitee-difference": "A part of a document in one of Gravitee's formats behaves differently in Tidegate."

@@ -1,7 +1,9 @@
 //! Plans: security, modes, tags, IDs.
 
 use crate::{
-    api::{Api, ApiKind, KafkaSasl, Listener, ListenerKind, Plan, PlanMode, SecurityKind},
+    api::{
+        Api, ApiKind, KafkaSasl, Listener, ListenerKind, Plan, PlanMode, PlanPaths, SecurityKind,
+    },
     read::{JsonCursor, ViolationCollector},
     tags::fold,
 };
@@ -22,9 +24,15 @@ pub(super) fn check(_root: &JsonCursor<'_>, api: &Api, collector: &ViolationColl
         let has_requests = plan.mode == PlanMode::Standard
             && api.kind != ApiKind::Native
             && !has_listener(api, ListenerKind::Tcp);
-        if plan.paths.is_some() && !has_requests {
-            let expected = "paths only in a plan whose clients send HTTP requests";
-            collector.report_text(format!("{path}.paths"), "", expected);
+        for (field, paths) in [("paths", &plan.paths), ("exceptPaths", &plan.except_paths)] {
+            if paths.is_some() && !has_requests {
+                let expected = "paths only in a plan whose clients send HTTP requests";
+                collector.report_text(format!("{path}.{field}"), "", expected);
+            }
+        }
+        if plan.except_paths.as_ref().is_some_and(PlanPaths::is_all) {
+            let expected = "paths below the root, because the plan would serve nothing";
+            collector.report_text(format!("{path}.exceptPaths"), "/", expected);
         }
     }
     if api.kind == ApiKind::Native {

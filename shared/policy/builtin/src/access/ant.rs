@@ -17,6 +17,7 @@ enum Segment {
     /// `*`
     One,
     Literal(Box<str>),
+    LiteralInAnyCase(Box<str>),
     /// Text with `?` or `*`.
     Wildcards(Pattern),
     /// Text with a variable, which never matches an empty segment.
@@ -29,6 +30,15 @@ impl AntPattern {
     ///
     /// An invalid regular expression is left to [`Self::error`], so that a deployed API with one keeps running.
     pub(crate) fn path(pattern: &str) -> Result<Self, String> {
+        Self::compile(pattern, false)
+    }
+
+    /// Like [`Self::path`], and ignores letter case. It matches less than that for a negation such as `{id:(?!me).*}`.
+    pub(crate) fn path_in_any_case(pattern: &str) -> Result<Self, String> {
+        Self::compile(pattern, true)
+    }
+
+    fn compile(pattern: &str, ignores_case: bool) -> Result<Self, String> {
         if pattern.len() > SOURCE_BYTES_MAX {
             return Err(format!("at most {SOURCE_BYTES_MAX} bytes"));
         }
@@ -36,7 +46,9 @@ impl AntPattern {
         let segments = tokens
             .split(|token| *token == "/")
             .filter(|tokens| !tokens.is_empty());
-        let mut segments: Vec<_> = segments.map(Segment::compile).collect();
+        let mut segments: Vec<_> = segments
+            .map(|tokens| Segment::compile(tokens, ignores_case))
+            .collect();
         if (pattern.is_empty() || pattern.ends_with('/'))
             && !matches!(segments.last(), Some(Segment::Many))
         {
@@ -108,15 +120,16 @@ fn match_segments(
 }
 
 impl Segment {
-    fn compile(tokens: &[&str]) -> Self {
+    fn compile(tokens: &[&str], ignores_case: bool) -> Self {
         let text = tokens.concat();
         match text.as_str() {
             "**" => return Self::Many,
             "*" => return Self::One,
-            _ if !text.contains(['?', '*', '{']) => return Self::Literal(text.into()),
-            _ => {}
+            _ if text.contains(['?', '*', '{']) => {}
+            _ if ignores_case => return Self::LiteralInAnyCase(text.into()),
+            _ => return Self::Literal(text.into()),
         }
-        let mut source = String::from("(?s)");
+        let mut source = String::from(if ignores_case { "(?si)" } else { "(?s)" });
         for token in tokens {
             match (*token, variable(token)) {
                 (_, Some(variable)) => {
@@ -139,6 +152,7 @@ impl Segment {
         match self {
             Self::Many | Self::One => Ok(true),
             Self::Literal(text) => Ok(**text == *actual),
+            Self::LiteralInAnyCase(text) => Ok(text.eq_ignore_ascii_case(actual)),
             Self::Variable(_) | Self::Invalid(_) if actual.is_empty() => Ok(false),
             Self::Wildcards(regex) | Self::Variable(regex) => regex.is_match(actual),
             Self::Invalid(_) => Ok(if_invalid),

@@ -43,6 +43,12 @@ pub fn bearer_in_header(request: &ExchangeRequest) -> Option<Text> {
     Some(Text::from(if is_unique { first } else { "" }))
 }
 
+/// Keeps the token from the endpoint, wherever the client has sent it.
+pub(crate) fn remove_bearer_token(request: &mut ExchangeRequest) {
+    request.headers.discard(&AUTHORIZATION);
+    request.query.remove(PARAMETER);
+}
+
 fn bounded(token: &str) -> &str {
     if token.len() <= TOKEN_BYTES_MAX {
         token

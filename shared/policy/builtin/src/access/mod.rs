@@ -2,6 +2,7 @@
 
 mod ant;
 pub mod api_key;
+mod audiences;
 pub mod basic_authentication;
 pub(crate) mod bearer;
 pub mod external_auth;

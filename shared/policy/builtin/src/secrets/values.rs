@@ -18,7 +18,7 @@ pub struct SecretValue<'d> {
     /// The names and indexes that lead to it.
     pub path: &'d [String],
     /// The same, as violations write it.
-    dotted_path: &'d str,
+    pub dotted_path: &'d str,
     /// The value in the document.
     pub value: &'d Value,
     /// Never [`Secrecy::Public`].

@@ -129,3 +129,21 @@ pub(crate) fn dollar_group(url: &str, path: String) -> Option<Notice> {
     let remedy = format!("Write `{{#group[{}]}}`.", number.saturating_sub(1));
     Some(Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy))
 }
+
+/// Finds a `#group[N]` in the URL at `path` for which `pattern` has no group.
+pub(crate) fn missing_group(pattern: &str, url: &str, path: String) -> Option<ConfigError> {
+    let PathPattern::Literal(pattern) = PathPattern::compile(pattern, "").ok()? else {
+        return None;
+    };
+    let count = pattern.group_count().saturating_sub(1);
+    let mut indexes = url
+        .split("#group[")
+        .skip(1)
+        .filter_map(|rest| rest.split_once(']')?.0.trim().parse::<usize>().ok());
+    let index = indexes.find(|index| *index >= count)?;
+    let expected = match count.checked_sub(1) {
+        None => "a pattern with a group, such as /items/(.*)".to_owned(),
+        Some(last) => format!("at most #group[{last}]: the pattern's groups count from 0"),
+    };
+    Some(ConfigError::new(path, format!("#group[{index}]"), expected))
+}

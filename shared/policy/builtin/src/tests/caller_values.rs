@@ -1,4 +1,4 @@
-//! A client cannot supply a query parameter or a message header that steps take from claims or attributes.
+//! A client cannot supply a query parameter or a header that a step sets.
 
 use serde_json::{Value, json};
 use tidegate_policy::Phase;
@@ -42,13 +42,10 @@ fn a_parameter_of_the_client_goes_and_that_of_a_step_stays() {
         ),
         (vec![set("{#subscription.metadata['email']}")], "u_id=x", ""),
         (vec![set("{#request.ssl.client.cn}")], "u_id=x", ""),
-        (
-            vec![set("{#request.headers['X-None']}")],
-            "u_id=x",
-            "u_id=x",
-        ),
+        (vec![set("{#request.headers['X-None']}")], "u_id=x", ""),
+        (vec![set("{#api.properties['none']}")], "u_id=x", ""),
         (vec![set("a"), set(ABSENT)], "u_id=a", "u_id=a"),
-        (vec![set("a")], "%75_id=x&U_ID=1", "u_id=a&U_ID=1"),
+        (vec![set("a")], "%75_id=x&U_ID=1", "u_id=a"),
         (vec![remove], "%75_id=x", ""),
         (
             vec![set(PRESENT), reread],
@@ -85,6 +82,60 @@ fn a_parameter_of_the_client_goes_and_that_of_a_step_stays() {
         }
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+#[test]
+fn an_edit_keeps_the_semicolons_between_other_parameters() {
+    let remove = (
+        "transform-queryparams",
+        json!({"removeQueryParameters": ["u"]}),
+    );
+    let set = (
+        "transform-queryparams",
+        json!({"addQueryParameters": [{"name": "u", "value": "a"}]}),
+    );
+    for ((policy, configuration), sent, expected) in [
+        (remove.clone(), "$e=A($s=x;$t=1)&u=x", "$e=A($s=x;$t=1)"),
+        (remove, "a=1&u=x;b=2;;c=3;", "a=1&b=2;;c=3;"),
+        (set, "f=1;u=x;b", "f=1&u=a&b"),
+        (
+            script("request.parameters.add('b', 1)"),
+            "f=1;2&g",
+            "f=1;2&g&b=1",
+        ),
+    ] {
+        let mut exchange = exchange();
+        exchange.request.set_raw_target(format!("/?{sent}").into());
+        assert!(run(policy, &configuration, Phase::Request, &mut exchange).is_continue());
+        assert_eq!(exchange.request.query.to_text().as_deref(), Some(expected));
+    }
+}
+
+#[test]
+fn a_header_of_the_client_goes_if_the_step_has_no_value() {
+    for value in [
+        ABSENT,
+        "{#api.properties['none']}",
+        "{#request.headers['X-None']}",
+    ] {
+        let mut exchange = exchange();
+        let headers = &mut exchange.request.headers;
+        for name in ["x-role", "x_role"] {
+            headers.set_received(name.parse().unwrap(), "admin".parse().unwrap());
+        }
+        let configuration = json!({"addHeaders": [{"name": "X-Role", "value": value}]});
+        assert!(
+            run(
+                "transform-headers",
+                &configuration,
+                Phase::Request,
+                &mut exchange
+            )
+            .is_continue()
+        );
+        let names: Vec<_> = exchange.request.headers.keys().collect();
+        assert_eq!(names, ["x-tenant"], "{value}");
+    }
 }
 
 #[test]

@@ -113,10 +113,11 @@ impl Exchange {
         result
     }
 
-    /// Returns whether a condition holds for an overridden method, or inside the text of a single audience.
+    /// Returns whether a condition holds for an overridden method, for another spelling of the target, or inside the text of a single audience.
     #[must_use]
     pub fn holds_for_other_reading(&self, condition: &Condition) -> bool {
         condition.holds_inside_audience(self)
+            || self.holds_for_other_spelling(condition)
             || self.with_overridden_method(|other| condition.holds(other)) == Some(true)
     }
 

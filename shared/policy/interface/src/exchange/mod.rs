@@ -22,6 +22,7 @@ mod removal;
 mod request;
 mod response;
 mod scope;
+mod spellings;
 mod state;
 mod streaming;
 #[cfg(test)]

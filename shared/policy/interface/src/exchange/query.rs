@@ -2,18 +2,15 @@
 //! written.
 //!
 //! `&` and `;` separate parameters. A name without `=` has no value, which differs from an empty
-//! one. An unmodified query is sent as received. Setting or removing a name also covers its
+//! one. An unmodified query is sent as received, and an edit keeps the semicolons between the other parameters. Setting or removing a name also covers its
 //! percent-encoded spellings, which an endpoint reads as the same name.
 
-use std::{borrow::Cow, cell::OnceCell, collections::HashSet};
+use std::{borrow::Cow, cell::OnceCell, collections::HashSet, iter};
 
 use percent_encoding::percent_decode_str;
 use tidegate_expression::Text;
 
 use super::are_lookalike_names;
-
-/// Parameter separators.
-const SEPARATORS: [char; 2] = ['&', ';'];
 
 /// The query of a request.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +28,16 @@ pub struct QueryParameter {
     /// Value, raw; `None` if there was no `=`.
     pub value: Option<Text>,
     is_received: bool,
+    place: Option<Place>,
+}
+
+/// Where a parameter stands among the semicolons of a part, which is the text between two ampersands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Place {
+    part: usize,
+    semicolons_before: usize,
+    /// Zero unless it is the last of its part.
+    semicolons_after: usize,
 }
 
 impl QueryParameter {
@@ -38,6 +45,11 @@ impl QueryParameter {
     #[must_use]
     pub fn decoded_name(&self) -> Cow<'_, str> {
         decoded(&self.name)
+    }
+
+    /// Returns the value as an endpoint reads it.
+    pub(super) fn decoded_value(&self) -> Option<Text> {
+        Some(Text::from(&*decoded(self.value.as_ref()?)))
     }
 
     /// Returns the value with letters, digits, `-`, `.` and `_` decoded. No client needs to encode those (RFC 3986 §2.3), and
@@ -115,6 +127,7 @@ impl Query {
             name: name.clone(),
             value,
             is_received: false,
+            place: None,
         };
         let name = decoded(name);
         let parameters = self.parameters_mut();
@@ -131,16 +144,13 @@ impl Query {
             name,
             value,
             is_received: false,
+            place: None,
         });
     }
 
-    /// Like [`Query::append`], for a parameter that the client has chosen.
-    pub fn append_received(&mut self, name: Text, value: Option<Text>) {
-        self.parameters_mut().push(QueryParameter {
-            name,
-            value,
-            is_received: true,
-        });
+    /// Adds a parameter of this query or another at the end.
+    pub fn push(&mut self, parameter: QueryParameter) {
+        self.parameters_mut().push(parameter);
     }
 
     /// Removes all values of `name`. Returns whether there were any.
@@ -179,7 +189,7 @@ impl Query {
     /// have written comes last.
     pub fn reread_without_semicolons(&mut self) {
         let raw = self.raw.as_deref().unwrap_or_default();
-        let mut parameters = parse(raw, &['&']);
+        let mut parameters = parse_parts(raw);
         if self.is_changed {
             let (received, written): (Vec<_>, Vec<_>) = self
                 .parameters()
@@ -200,7 +210,7 @@ impl Query {
                         .join(";")
                 }
             });
-            parameters = parse(&parts.collect::<Vec<_>>().join("&"), &['&']);
+            parameters = parse_parts(&parts.collect::<Vec<_>>().join("&"));
             parameters.extend(written.into_iter().cloned());
         }
         self.parameters = OnceCell::from(parameters);
@@ -222,22 +232,30 @@ impl Query {
             return None;
         }
         let mut text = String::new();
+        let mut previous_part = None;
         for parameter in parameters {
-            if !text.is_empty() {
-                text.push('&');
+            match parameter.place {
+                Some(place) if previous_part == Some(place.part) => {
+                    text.extend(iter::repeat_n(';', place.semicolons_before.max(1)));
+                }
+                _ if text.is_empty() => {}
+                _ => text.push('&'),
             }
             text.push_str(&parameter.name);
             if let Some(value) = &parameter.value {
                 text.push('=');
                 text.push_str(value);
             }
+            let after = parameter.place.map_or(0, |place| place.semicolons_after);
+            text.extend(iter::repeat_n(';', after));
+            previous_part = parameter.place.map(|place| place.part);
         }
         Some(text.into())
     }
 
     fn received(&self) -> Vec<QueryParameter> {
         let raw = self.raw.as_deref();
-        raw.map(|raw| parse(raw, &SEPARATORS)).unwrap_or_default()
+        raw.map(parse).unwrap_or_default()
     }
 
     fn parameters_mut(&mut self) -> &mut Vec<QueryParameter> {
@@ -258,16 +276,43 @@ pub fn escape_query(url: &str) -> String {
     front.to_owned() + &query.replace('<', "%3C").replace('>', "%3E")
 }
 
-fn parse(raw: &str, separators: &[char]) -> Vec<QueryParameter> {
-    raw.split(separators)
-        .filter(|part| !part.is_empty())
-        .map(split)
-        .map(|(name, value)| QueryParameter {
-            name: Text::from(name),
-            value: value.map(Text::from),
-            is_received: true,
-        })
-        .collect()
+fn parse(raw: &str) -> Vec<QueryParameter> {
+    let mut parameters = Vec::new();
+    for (part, text) in raw.split('&').enumerate() {
+        let trimmed = text.trim_end_matches(';');
+        let mut pieces = trimmed.split(';').peekable();
+        let mut semicolons_before = 0;
+        while let Some(piece) = pieces.next() {
+            if !piece.is_empty() {
+                let semicolons_after = pieces.peek().map_or(text.len() - trimmed.len(), |_| 0);
+                let place = Place {
+                    part,
+                    semicolons_before,
+                    semicolons_after,
+                };
+                parameters.push(received(piece, Some(place)));
+                semicolons_before = 0;
+            }
+            semicolons_before += 1;
+        }
+    }
+    parameters
+}
+
+/// Like [`parse`], with `&` as the only separator.
+fn parse_parts(raw: &str) -> Vec<QueryParameter> {
+    let parts = raw.split('&').filter(|part| !part.is_empty());
+    parts.map(|part| received(part, None)).collect()
+}
+
+fn received(text: &str, place: Option<Place>) -> QueryParameter {
+    let (name, value) = split(text);
+    QueryParameter {
+        name: Text::from(name),
+        value: value.map(Text::from),
+        is_received: true,
+        place,
+    }
 }
 
 fn split(parameter: &str) -> (&str, Option<&str>) {

@@ -6,7 +6,9 @@ use tidegate_expression::{
     Key, Lookup, ParsedBody, Scope, Segment, Text, TimeAndRandom, Value, ValueMap,
 };
 
-use super::{ErrorInfo, Exchange, ExchangeRequest, Headers, attributes::without_prefix};
+use super::{
+    ErrorInfo, Exchange, ExchangeRequest, Headers, QueryParameter, attributes::without_prefix,
+};
 use crate::{
     Message,
     info::{in_map, metadata_attribute},
@@ -64,7 +66,7 @@ fn request(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
         "pathInfo" => request.path.info().into(),
         "pathInfos" => segments(request.path.info()),
         "contextPath" => request.path.shared_context_path().into(),
-        "params" => return params(request, path),
+        "params" => return params(request, path, QueryParameter::normalized_value),
         "pathParams" => return path_params(request, path),
         "headers" => return request_headers(request, path),
         "method" => method(request).into(),
@@ -213,27 +215,28 @@ fn method(request: &ExchangeRequest) -> Text {
 }
 
 /// Splits a path at its slashes; the text before the first slash is the first, empty, element.
-fn segments(path: &str) -> Value {
+pub(super) fn segments(path: &str) -> Value {
     Value::list(path.split('/').map(Value::from))
 }
 
-fn params(request: &ExchangeRequest, path: &[Segment]) -> Lookup {
+pub(super) fn params(
+    request: &ExchangeRequest,
+    path: &[Segment],
+    value_of: impl Fn(&QueryParameter) -> Option<Text>,
+) -> Lookup {
     if let Some(Segment::Key(key)) = path.get(1) {
         // Endpoints decode names, so `%65` must not hide the parameter `e` from a rule.
         let named = request.query.parameters().iter().filter(|parameter| {
             parameter.name.as_str() == key.as_str() || parameter.decoded_name() == key.as_str()
         });
-        return values_of(
-            named.map(|parameter| parameter.normalized_value().into()),
-            path,
-        );
+        return values_of(named.map(|parameter| value_of(parameter).into()), path);
     }
     let grouped = grouped(
         request
             .query
             .parameters()
             .iter()
-            .map(|parameter| (parameter.name.as_str(), parameter.normalized_value().into())),
+            .map(|parameter| (parameter.name.as_str(), value_of(parameter).into())),
     );
     Lookup::found(grouped, 1)
 }

@@ -282,6 +282,9 @@ proptest! {
         query.remove("z");
         let text = query.to_text();
         let after = Query::new(text.as_deref());
-        prop_assert_eq!(after.parameters(), &before[..]);
+        let pairs = |all: &[super::QueryParameter]| -> Vec<_> {
+            all.iter().map(|parameter| (parameter.name.clone(), parameter.value.clone())).collect()
+        };
+        prop_assert_eq!(pairs(after.parameters()), pairs(&before));
     }
 }

@@ -2,18 +2,22 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Edition, Kind, Notice, Violation,
+    Api, Edition, Kind, Notice, SourceDocument, Violation,
     lenient::Lenient as _,
     manifests,
     schema::{Shape, is_blank},
 };
 
 use super::{edit::SPEC, ignored::remove_ignored, shorten::shorten};
-use crate::edition::{
-    defaults::write_defaults,
-    file::parse_file,
-    inference::{fill, items_mut},
-    overrides::confirm_overrides,
+use crate::{
+    edition::{
+        defaults::write_defaults,
+        file::parse_file,
+        inference::{fill, items_mut},
+        manifest::read_unchecked,
+        overrides::confirm_overrides,
+    },
+    open_access::unrestricted_keyless_plans,
 };
 
 const API_VERSION: &str = "apiVersion";
@@ -44,12 +48,27 @@ pub fn convert_to_v2(mut manifest: Value) -> Converted {
         shorten(&mut manifest, *kind, spec.shape);
         // Shortening takes the confirmation for a default, and can leave out a setting that an override has repeated.
         confirm_overrides(&mut manifest[SPEC]);
+        confirm_open_paths(&mut manifest);
     }
     let violations = parse_file("", manifest.to_string().as_bytes()).violations;
     Converted {
         manifest,
         left_out,
         rejected: violations.into_iter().map(|(one, _)| one).collect(),
+    }
+}
+
+/// Gives `paths: [/]` to the keyless plans of which `tidegate/v2` asks whether they serve every path.
+fn confirm_open_paths(manifest: &mut Value) {
+    if items_mut(&mut manifest[SPEC], "plans").len() > 1
+        && let Ok(SourceDocument::Api(read)) = read_unchecked(manifest.clone())
+        && let Ok(api) = Api::from_canonical(&read.canonical)
+    {
+        for (index, _) in unrestricted_keyless_plans(&api) {
+            if let Some(plan) = items_mut(&mut manifest[SPEC], "plans").get_mut(index) {
+                fill(plan, "paths", ["/"]);
+            }
+        }
     }
 }
 

@@ -118,6 +118,8 @@ object! {
         validation: Words(&["auto", "manual"]),
         /// The paths to which the plan applies, each with those below it, such as `/health`. They follow the API's path.
         paths: texts(&["/"]).since(8),
+        /// The paths to which the plan does not apply, each with those below it, in any spelling. They follow the API's path.
+        exceptPaths: TEXTS.field().since(9),
         /// A condition. The plan is skipped unless it is true.
         selectionRule: Text.applies(&[NOT_IN_TCP, Unless("mode", &["push"])]),
         /// With `fail`, the request fails if `selectionRule` cannot be evaluated. Otherwise the next plan is tried.

@@ -16,7 +16,7 @@ const DELIMITERS: &AsciiSet = &CONTROLS
 
 /// Drops the client's parameters with these names in every spelling, and appends `set`.
 ///
-/// The others keep their text: [`Query::set`] would turn `a=1;b=2` into two parameters, where the service has seen one.
+/// The service has seen `a=1;b=2` as one parameter, so all of it goes if it has such a name.
 pub(super) fn changed(query: &Query, set: &[(String, String)], removed: &[String]) -> Query {
     let is_named = |pair: &str| {
         let mut alone = Query::new(Some(pair));

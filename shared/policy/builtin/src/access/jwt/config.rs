@@ -83,7 +83,7 @@ pub struct JwtConfig {
     /// Whether all claims are put into the attribute `jwt.claims`.
     #[schemars(extend("x-access-neutral" = true, "x-v2-default" = true))]
     pub extract_claims: Option<bool>,
-    /// Whether the backend sees the `Authorization` header. Default true.
+    /// Whether the backend sees the token, in `Authorization` or in the query. Default true.
     #[schemars(extend("default" = true))]
     #[schemars(extend("x-access-neutral" = true))]
     pub propagate_auth_header: Option<bool>,

@@ -1,19 +1,22 @@
 //! The issuer, audience and scopes that a token must have.
 
-use std::{borrow::Cow, slice};
+use std::slice;
 
 use http::{HeaderValue, StatusCode, header::WWW_AUTHENTICATE};
 use tidegate_expression::{Template, Text, Value};
 use tidegate_policy::{ConfigError, Exchange, Failure};
 
 use super::{config::JwtConfig, token::Token};
-use crate::access::oauth2::INSUFFICIENT_SCOPE;
+use crate::access::{
+    audiences::{Audiences, evaluated, text_at},
+    oauth2::INSUFFICIENT_SCOPE,
+};
 
 /// The claims that a configuration requires.
 #[derive(Debug)]
 pub(super) struct ExpectedClaims {
     issuer: Option<Template>,
-    audiences: Box<[Template]>,
+    audiences: Audiences,
     scopes: Box<[String]>,
 }
 
@@ -40,12 +43,9 @@ impl ExpectedClaims {
                 expected,
             ));
         }
-        let audiences = config.audiences.iter().enumerate();
         Ok(Self {
             issuer,
-            audiences: audiences
-                .map(|(index, text)| text_at(&format!("audiences[{index}]"), text))
-                .collect::<Result<_, _>>()?,
+            audiences: Audiences::compile(&config.audiences)?,
             scopes: config.required_scopes.as_slice().into(),
         })
     }
@@ -69,11 +69,8 @@ impl ExpectedClaims {
 
     /// Returns why a token with a valid signature is not meant for this API.
     pub(super) fn mismatch(&self, token: &Token, exchange: &Exchange) -> Option<&'static str> {
-        let has_audience = |expected: &Template| {
-            let expected = evaluated(expected, exchange);
-            expected.is_some_and(|expected| texts(token, "aud").any(|own| own == expected))
-        };
-        if !self.audiences.is_empty() && !self.audiences.iter().any(has_audience) {
+        let has_audience = |expected: &str| texts(token, "aud").any(|own| own == expected);
+        if !self.audiences.accept(exchange, has_audience) {
             Some("the token's `aud` has none of the `audiences`")
         } else if self.issuer.is_some() && token.content.validity?.expires_at_ms().is_none() {
             Some("the token has no `exp`")
@@ -110,23 +107,6 @@ impl ExpectedClaims {
             .extend(challenge.map(|value| (WWW_AUTHENTICATE, value)));
         Err(Box::new(failure))
     }
-}
-
-fn text_at(path: &str, text: &str) -> Result<Template, ConfigError> {
-    let template = ConfigError::template(path, text.trim())?;
-    if text.trim().is_empty() || template.needs().request_content {
-        let expected = "a text, or an expression that reads no body";
-        return Err(ConfigError::new(path, format!("{text:?}"), expected));
-    }
-    Ok(template)
-}
-
-/// An expression without a value matches no token.
-fn evaluated<'t>(template: &'t Template, exchange: &Exchange) -> Option<Cow<'t, str>> {
-    template.as_literal().map(Cow::Borrowed).or_else(|| {
-        let text = template.evaluate_text(exchange).ok()??;
-        (!text.is_empty()).then(|| Cow::Owned(text.to_string()))
-    })
 }
 
 /// Returns a claim that is a text, or the texts of one that is a list.

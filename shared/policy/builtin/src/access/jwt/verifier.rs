@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, LazyLock},
 };
 
-use http::{HeaderName, StatusCode, header::AUTHORIZATION};
+use http::{HeaderName, StatusCode};
 use tidegate_expression::{Requirements, Text, Value};
 use tidegate_policy::{BoxFuture, ConfigError, Exchange, Failure, Principal, Services};
 
@@ -23,6 +23,7 @@ use super::{
     revocation::Revocations,
     token::Token,
 };
+use crate::access::bearer::remove_bearer_token;
 use crate::support::environment::PerEnvironment;
 
 /// Why a token of another issuer is rejected.
@@ -256,7 +257,7 @@ impl JwtVerifier {
             attributes.set_platform("jwt.claims", Value::Map(claims));
         }
         if !self.propagates_header {
-            exchange.request.headers.discard(&AUTHORIZATION);
+            remove_bearer_token(&mut exchange.request);
         }
         self.claim_headers.write(token, &mut exchange.request);
         Ok(())

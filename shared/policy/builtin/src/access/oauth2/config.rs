@@ -14,6 +14,7 @@ use crate::configuration::{null_as_default, read};
     "summary": ["Checks tokens with {oauthResource}"],
     "rows": [
         {"oauthResource": "Authorisation server"},
+        {"audiences": "Audiences"},
         {"checkRequiredScopes": "Require scopes"},
         {"requiredScopes": "Scopes"},
     ],
@@ -21,6 +22,11 @@ use crate::configuration::{null_as_default, read};
 pub struct OAuth2Config {
     /// Name of the OAuth2 resource that introspects tokens; may contain expressions.
     pub oauth_resource: String,
+    /// The audiences of this API, with expressions. The token's `aud` must have one of them.
+    #[serde(default, deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<Vec<String>>")]
+    #[schemars(extend("x-since" = 9))]
+    pub audiences: Vec<String>,
     /// Name of the cache resource that stores introspection results until the tokens expire.
     #[serde(default)]
     #[schemars(extend("x-access-neutral" = true))]
@@ -42,7 +48,7 @@ pub struct OAuth2Config {
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub mode_strict: Option<bool>,
-    /// Whether the endpoint sees the `Authorization` header. Default true.
+    /// Whether the endpoint sees the token, in `Authorization` or in the query. Default true.
     #[serde(default)]
     #[schemars(extend("default" = true))]
     #[schemars(extend("x-access-neutral" = true))]

@@ -263,3 +263,38 @@ fn a_shared_cache_does_not_make_a_token_valid_for_another_api() {
         assert_eq!(run(&configuration, &mut exchange).is_none(), is_active);
     }
 }
+
+#[test]
+fn only_an_access_token_for_an_audience_passes() {
+    let configuration = json!({"oauthResource": "am", "audiences": ["shop", "{#api.name}"]});
+    for (payload, passes) in [
+        (json!({"aud": "shop", "token_use": "access_token"}), true),
+        (
+            json!({"aud": ["bank", "Shop"], "token_type": "Bearer"}),
+            true,
+        ),
+        (json!({"aud": "shopping"}), false),
+        (json!({}), false),
+        (json!({"aud": "shop", "token_use": "refresh_token"}), false),
+        (json!({"aud": "shop", "token_type": "refresh_token"}), false),
+        (json!({"aud": "shop", "typ": "Refresh"}), false),
+        (json!({"aud": "shop", "typ": "Offline"}), false),
+    ] {
+        let (_, resources) = server(active(payload.clone()));
+        let failure = run(&configuration, &mut request(Some("Bearer t"), resources));
+        let key = failure.as_ref().and_then(|failure| failure.key.as_deref());
+        assert_eq!(key, (!passes).then_some(INVALID_TOKEN), "{payload}");
+    }
+}
+
+#[test]
+fn a_token_that_is_not_propagated_leaves_the_query_too() {
+    let (_, resources) = server(active(json!({})));
+    let mut exchange = request(None, resources);
+    exchange
+        .request
+        .set_raw_target("/?access_token=t&a=1".into());
+    let configuration = json!({"oauthResource": "am", "propagateAuthHeader": false});
+    assert_eq!(run(&configuration, &mut exchange), None);
+    assert_eq!(exchange.request.query.to_text().as_deref(), Some("a=1"));
+}

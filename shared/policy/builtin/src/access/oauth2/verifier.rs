@@ -5,10 +5,7 @@ use std::time::Duration;
 use aws_lc_rs::digest;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use bytes::Bytes;
-use http::{
-    HeaderValue, StatusCode,
-    header::{AUTHORIZATION, WWW_AUTHENTICATE},
-};
+use http::{HeaderValue, StatusCode, header::WWW_AUTHENTICATE};
 use tidegate_expression::{Requirements, Template, Text, Value};
 use tidegate_policy::{
     Cache, ConfigError, Exchange, Failure, Introspection, OAuth2Provider, Principal, ResourceError,
@@ -19,6 +16,7 @@ use super::{
     INSUFFICIENT_SCOPE, INVALID_RESPONSE, INVALID_TOKEN, MISSING_SERVER, SERVER_UNAVAILABLE,
     config::OAuth2Config,
 };
+use crate::access::{audiences::Audiences, bearer::remove_bearer_token};
 
 const CHALLENGE: HeaderValue = HeaderValue::from_static(r#"Bearer realm="gravitee.io""#);
 
@@ -27,6 +25,7 @@ const CHALLENGE: HeaderValue = HeaderValue::from_static(r#"Bearer realm="gravite
 pub struct OAuth2Verifier {
     resource: Template,
     cache: Option<Template>,
+    audiences: Audiences,
     extracts_payload: bool,
     scopes: Option<RequiredScopes>,
     propagates_header: bool,
@@ -56,6 +55,7 @@ impl OAuth2Verifier {
                 .filter(|name| !name.is_empty())
                 .map(|name| ConfigError::template("oauthCacheResource", name))
                 .transpose()?,
+            audiences: Audiences::compile(&config.audiences)?,
             extracts_payload: config.extract_payload == Some(true),
             scopes: checks_scopes.then(|| RequiredScopes {
                 names: config.required_scopes.clone().into(),
@@ -125,6 +125,20 @@ impl OAuth2Verifier {
         (!id.trim().is_empty()).then(|| Text::from(id))
     }
 
+    /// Returns whether a result describes an active access token for this API.
+    #[must_use]
+    pub fn is_acceptable(&self, introspection: &Introspection, exchange: &Exchange) -> bool {
+        let has_audience = |expected: &str| match &introspection.payload["aud"] {
+            serde_json::Value::Array(audiences) => {
+                audiences.iter().any(|audience| audience == expected)
+            }
+            audience => audience == expected,
+        };
+        introspection.is_active
+            && !is_refresh_token(&introspection.payload)
+            && self.audiences.accept(exchange, has_audience)
+    }
+
     /// Checks an introspection result and sets the attributes.
     ///
     /// # Errors
@@ -135,7 +149,7 @@ impl OAuth2Verifier {
         introspection: &Introspection,
         exchange: &mut Exchange,
     ) -> Result<(), Box<Failure>> {
-        if !introspection.is_active {
+        if !self.is_acceptable(introspection, exchange) {
             return Err(unauthorized(INVALID_TOKEN));
         }
         let (separator, user_claim) = match self.provider(exchange) {
@@ -169,7 +183,7 @@ impl OAuth2Verifier {
             attributes.set_platform("oauth.payload", introspection.payload.to_string());
         }
         if !self.propagates_header {
-            exchange.request.headers.discard(&AUTHORIZATION);
+            remove_bearer_token(&mut exchange.request);
         }
         Ok(())
     }
@@ -216,6 +230,15 @@ fn cache_ttl(introspection: &Introspection, now_ms: u64) -> Option<Option<Durati
         .checked_sub(now_ms)
         .filter(|remaining_ms| *remaining_ms > 0)?;
     Some(Some(Duration::from_millis(remaining_ms)))
+}
+
+/// Servers report refresh tokens as active too. RFC 7662 has no field for the kind of a token, so each server has its own.
+fn is_refresh_token(payload: &serde_json::Value) -> bool {
+    let kinds = ["token_use", "token_type", "typ"].map(|field| payload[field].as_str());
+    kinds.into_iter().flatten().any(|kind| {
+        let names = ["refresh_token", "refresh", "offline"];
+        names.iter().any(|name| kind.eq_ignore_ascii_case(name))
+    })
 }
 
 /// The scopes of a payload: `scope` or `scp`, a list or text.

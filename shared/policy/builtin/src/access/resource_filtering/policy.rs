@@ -31,9 +31,16 @@ impl PolicyKind for ResourceFiltering {
     type Config = ResourceFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        let mut denied = compile_rules(&config.blacklist, "blacklist", AntPattern::path)?;
+        // Express and ASP.NET serve `/Admin` as `/admin`.
+        denied.extend(compile_rules(
+            &config.blacklist,
+            "blacklist",
+            AntPattern::path_in_any_case,
+        )?);
         let policy = Filter {
-            allowed: compile_rules(&config.whitelist, "whitelist")?,
-            denied: compile_rules(&config.blacklist, "blacklist")?,
+            allowed: compile_rules(&config.whitelist, "whitelist", AntPattern::path)?.into(),
+            denied: denied.into(),
         };
         let mut needs = Requirements::NONE;
         if policy
@@ -68,11 +75,15 @@ enum MethodMatcher {
     Other,
 }
 
-fn compile_rules(rules: &[ResourceConfig], path: &str) -> Result<Box<[Rule]>, ConfigError> {
+fn compile_rules(
+    rules: &[ResourceConfig],
+    path: &str,
+    compile: fn(&str) -> Result<AntPattern, String>,
+) -> Result<Vec<Rule>, ConfigError> {
     let mut compiled = Vec::with_capacity(rules.len());
     for (index, rule) in rules.iter().enumerate() {
         let pattern = rule.pattern.trim();
-        let ant = AntPattern::path(pattern).map_err(|reason| {
+        let ant = compile(pattern).map_err(|reason| {
             ConfigError::new(format!("{path}[{index}].pattern"), pattern, reason)
         })?;
         let mut methods = Vec::with_capacity(rule.methods.len());
@@ -91,7 +102,7 @@ fn compile_rules(rules: &[ResourceConfig], path: &str) -> Result<Box<[Rule]>, Co
             methods: methods.into(),
         });
     }
-    Ok(compiled.into())
+    Ok(compiled)
 }
 
 fn method(name: &str) -> Option<MethodMatcher> {
@@ -112,10 +123,16 @@ impl Rule {
                 .literals_before_variable()
                 .is_none_or(|literals| literals >= variant.context_length())
         };
-        self.pattern.matches(&variant.relative, denies)
-            || (self.is_absolute
-                && (denies || names_context())
-                && self.pattern.matches(&variant.full, denies))
+        // Most backends serve `/admin/` as `/admin`.
+        let matches = |path: &str| {
+            let without_slash = path
+                .strip_suffix('/')
+                .filter(|rest| denies && !rest.is_empty());
+            self.pattern.matches(path, denies)
+                || without_slash.is_some_and(|path| self.pattern.matches(path, denies))
+        };
+        matches(&variant.relative)
+            || (self.is_absolute && (denies || names_context()) && matches(&variant.full))
     }
 
     fn matches_method(&self, method: &Method) -> bool {

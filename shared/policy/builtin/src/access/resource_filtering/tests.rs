@@ -206,3 +206,26 @@ fn an_overridden_method_must_pass_too_unless_it_carries_soap() {
         assert_eq!(outcome.is_continue(), passes, "{policy} {configuration}");
     }
 }
+
+#[test]
+fn only_a_blacklist_ignores_letter_case_and_a_final_slash() {
+    for (pattern, target) in [
+        ("/admin/**", "/shop/Admin/users"),
+        ("/admin", "/shop/ADMIN"),
+        ("/admin", "/shop/admin/"),
+        ("/*.env", "/shop/a.ENV"),
+        ("/users/{id}/secrets", "/shop/users/7/Secrets/"),
+    ] {
+        for list in ["blacklist", "whitelist"] {
+            let configuration = json!({list: [{"pattern": pattern}]});
+            assert_eq!(
+                status(&configuration, "GET", target),
+                403,
+                "{list} {target}"
+            );
+        }
+    }
+    let others = json!({"blacklist": [{"pattern": "/users/{id:(?!me$).*}"}]});
+    assert_eq!(status(&others, "GET", "/shop/users/ME"), 403);
+    assert_eq!(status(&others, "GET", "/shop/users/me"), 200);
+}

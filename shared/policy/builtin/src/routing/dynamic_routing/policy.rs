@@ -14,7 +14,7 @@ use crate::support::{
     caller_value::{reads_caller, remove_parameters_of},
     failures::internal_error,
     outbound::encoded_url,
-    pattern::{Groups, PathPattern, dollar_group},
+    pattern::{Groups, PathPattern, dollar_group, missing_group},
 };
 
 /// The `dynamic-routing` policy.
@@ -30,7 +30,10 @@ impl PolicyKind for DynamicRouting {
         protection: Protection::Routing,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Placement(check_placement),
+        Check::Deployment(missing_groups),
+    ];
     type Config = DynamicRoutingConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -49,6 +52,15 @@ impl PolicyKind for DynamicRouting {
         }
         Ok(Compiled::inline(Rules(rules.into()), needs))
     }
+}
+
+fn missing_groups(config: &DynamicRoutingConfig) -> Vec<ConfigError> {
+    let rules = config.rules.iter().enumerate();
+    rules
+        .filter_map(|(index, rule)| {
+            missing_group(&rule.pattern, &rule.url, format!("rules[{index}].url"))
+        })
+        .collect()
 }
 
 fn check_placement(

@@ -5,14 +5,15 @@ use http::{HeaderMap, HeaderValue, StatusCode, header::LOCATION};
 use tidegate_expression::{Requirements, Template};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection, Response,
+    Exchange, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, Response,
+    StepReport,
 };
 
 use super::config::HttpRedirectConfig;
 use crate::support::{
     failures::internal_error,
     outbound::encoded_url,
-    pattern::{Groups, PathPattern, dollar_group},
+    pattern::{Groups, PathPattern, dollar_group, missing_group},
 };
 
 /// The `http-redirect` policy.
@@ -28,12 +29,10 @@ impl PolicyKind for HttpRedirect {
         protection: Protection::Routing,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(|config, _, report| {
-        for (index, rule) in config.rules.iter().enumerate() {
-            let path = format!("configuration.rules[{index}].location");
-            report.notices.extend(dollar_group(&rule.location, path));
-        }
-    })];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Placement(check_placement),
+        Check::Deployment(missing_groups),
+    ];
     type Config = HttpRedirectConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -64,6 +63,26 @@ impl PolicyKind for HttpRedirect {
         }
         Ok(Compiled::inline(Rules(rules.into()), needs))
     }
+}
+
+fn check_placement(config: &HttpRedirectConfig, _: &Placement<'_>, report: &mut StepReport) {
+    for (index, rule) in config.rules.iter().enumerate() {
+        let path = format!("configuration.rules[{index}].location");
+        report.notices.extend(dollar_group(&rule.location, path));
+    }
+}
+
+fn missing_groups(config: &HttpRedirectConfig) -> Vec<ConfigError> {
+    let rules = config.rules.iter().enumerate();
+    rules
+        .filter_map(|(index, rule)| {
+            missing_group(
+                &rule.path,
+                &rule.location,
+                format!("rules[{index}].location"),
+            )
+        })
+        .collect()
 }
 
 #[derive(Debug)]

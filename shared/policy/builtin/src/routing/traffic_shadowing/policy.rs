@@ -150,9 +150,8 @@ impl Shadow {
                 Ok(Some(value)) => headers.put(header.name(), &value),
                 // The copy would carry the client's header of that name.
                 Err(cause) if header.reads_secret() => return Err(cause),
-                _ if header.reads_caller() => headers.remove_received(header.name()),
                 // As in the reference engine, any other header whose value fails to evaluate is omitted.
-                Ok(None) | Err(_) => {}
+                Ok(None) | Err(_) => headers.remove_received(header.name()),
             }
         }
         // The client's `X_User` must not shadow an `X-User` that a step has set.

@@ -1,6 +1,6 @@
 //! What a script has changed, as the prelude collects it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use http::{
     HeaderValue, StatusCode,
@@ -86,11 +86,12 @@ impl Changes {
         let pairs = before
             .iter()
             .map(|known| (known.name.as_str(), known.value.as_deref()));
-        let received: BTreeMap<_, _> = pairs
-            .clone()
-            .zip(&before)
-            .filter(|(_, known)| known.is_received())
-            .collect();
+        let mut received: BTreeMap<_, VecDeque<_>> = BTreeMap::new();
+        for (pair, known) in pairs.clone().zip(&before) {
+            if known.is_received() {
+                received.entry(pair).or_default().push_back(known);
+            }
+        }
         let after: Vec<_> = match &self.parameters {
             Some(list) => list
                 .iter()
@@ -106,12 +107,12 @@ impl Changes {
         };
         query.clear();
         for pair in after {
-            let (name, value) = (parameter_name(pair.0), pair.1.map(parameter_value));
-            match received.get(&pair).filter(|_| !is_replaced(pair.0)) {
+            let sent = received.get_mut(&pair).and_then(VecDeque::pop_front);
+            match sent.filter(|_| !is_replaced(pair.0)) {
                 // The client has encoded a name that the script has replaced.
                 Some(sent) if is_replaced(&sent.decoded_name()) => {}
-                Some(_) => query.append_received(name, value),
-                None => query.append(name, value),
+                Some(sent) => query.push(sent.clone()),
+                None => query.append(parameter_name(pair.0), pair.1.map(parameter_value)),
             }
         }
     }

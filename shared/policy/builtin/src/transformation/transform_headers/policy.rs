@@ -131,7 +131,7 @@ impl Transformation {
                         side.headers_mut(exchange).put(header.name(), &value)
                     }
                     Some(value) => header.add(value, side.headers_mut(exchange))?,
-                    None if is_request && header.reads_caller() => {
+                    None if is_request && (replaces || header.reads_caller()) => {
                         exchange.request.remove_received_header(header.name());
                     }
                     None => {}
@@ -179,7 +179,7 @@ impl Transformation {
                             .headers
                             .append(name.clone(), value.as_bytes().to_vec());
                     }
-                    (None, Some(message)) if header.reads_caller() => {
+                    (None, Some(message)) if replaces || header.reads_caller() => {
                         message.headers.remove_received(name)
                     }
                     _ => {}

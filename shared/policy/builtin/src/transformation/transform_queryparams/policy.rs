@@ -133,7 +133,7 @@ impl InlinePolicy for Transformation {
             } else if value.is_some() {
                 query.set(&parameter.name, value);
             }
-            if parameter.reads_caller && !is_appended {
+            if !parameter.keeps_values || (parameter.reads_caller && !is_appended) {
                 query.remove_received(&parameter.name);
             }
         }

@@ -19,7 +19,7 @@ pub(super) fn failing_step_conditions(placed: &PlacedStep<'_>) -> impl Iterator<
     ]
     .into_iter()
     .filter_map(move |(field, source)| {
-        unreliable_condition(
+        failing_condition(
             source.as_deref()?,
             format!("{}.{field}", placed.path),
             on_error,
@@ -36,17 +36,13 @@ pub(super) fn failing_flow_condition(placed: &PlacedStep<'_>) -> Option<Notice> 
             Selector::Condition {
                 condition,
                 on_expression_error,
-            } => unreliable_condition(
+            } => failing_condition(
                 condition,
                 format!("{path}.selectors[{index}].condition"),
                 *on_expression_error,
             ),
             _ => None,
         })
-}
-
-fn unreliable_condition(source: &str, path: String, on_error: OnExpressionError) -> Option<Notice> {
-    failing_condition(source, path.clone(), on_error).or_else(|| encoded_parameter(source, path))
 }
 
 /// Warns of comparisons in the conditions of a step and its flow that have the same result for every request.
@@ -158,19 +154,6 @@ fn list_comparison(source: &str, path: &str) -> Option<Notice> {
             matches!(operator, "==" | "!=") && rest.trim_start().starts_with(['\'', '"'])
         })
         .then(|| Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy))
-}
-
-/// Warns if a query parameter is compared with a text that a client may percent-encode.
-fn encoded_parameter(source: &str, path: String) -> Option<Notice> {
-    let is_encoded = |one: char| !one.is_ascii() || " @:/,<>".contains(one);
-    let terms = source.split("&&").flat_map(|terms| terms.split("||"));
-    let mut literals = terms
-        .filter(|term| term.contains("#request.params") && !term.contains("URLDecoder"))
-        .flat_map(|term| term.split(['\'', '"']).skip(1).step_by(2));
-    let message = "the condition compares a query parameter as it was sent, so percent-encoding changes its result";
-    literals
-        .any(|literal| literal.contains(is_encoded))
-        .then(|| Notice::new(NoticeCode::EncodedParameter, path, message))
 }
 
 fn failing_condition(source: &str, path: String, on_error: OnExpressionError) -> Option<Notice> {

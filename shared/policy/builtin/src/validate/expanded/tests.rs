@@ -607,11 +607,7 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
             when("{#context.attributes['p'] == '/mcp'}"),
             "skipped-for-tools",
         ),
-        (
-            when("{#request.params.getFirst('to') == 'a@b.test'}"),
-            "encoded-parameter",
-        ),
-        (when("{#request.params.getFirst('to') == 'admin'}"), ""),
+        (when("{#request.params.getFirst('to') == 'a@b.test'}"), ""),
     ] {
         let tool = json!({"toolDefinition": {"name": "t"}, "gatewayMapping": {"http": {"method": "GET", "path": "/t"}}});
         let entrypoint = json!({"type": "mcp", "configuration": {"tools": [tool]}});

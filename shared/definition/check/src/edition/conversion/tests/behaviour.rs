@@ -54,6 +54,9 @@ pub(super) fn behaviour(canonical: &Value) -> Vec<String> {
     }
     let is_http = api.runs_organization_flows();
     api.failover = api.failover.take().filter(|one| one.enabled && is_http);
+    for plan in &mut api.plans {
+        plan.paths = plan.restricted_paths().cloned();
+    }
     let of_plans = api.plans.iter_mut().map(|plan| &mut plan.flows);
     for flows in of_plans.chain([&mut api.flows]) {
         lines.push("flows".to_owned());
