@@ -42,7 +42,7 @@ test("one form creates a proxy API that serves requests @smoke", async ({ page, 
   await expect.poll(async () => (await system.call("/apis-wizard")).status).toBe(200);
   await expect(page.getByText(`curl -i 'http://${system.endpoints.edges[0]?.http}/apis-wizard`)).toBeVisible();
   await expect(page.locator("main img")).toHaveCount(0);
-  expect(parse(await system.run(["export", name])).spec.endpointGroups).toMatchObject([
+  expect(parse(await system.run(["export", name, "--format", "tidegate"])).spec.endpointGroups).toMatchObject([
     { sharedConfiguration: { http: { maxConcurrentConnections: 1024 } }, endpoints: [{ inheritConfiguration: true }] },
   ]);
 
@@ -74,7 +74,8 @@ test("one form creates message and Kafka APIs, which the list finds", async ({ p
   await field(page, "Bootstrap servers").fill(system.endpoints.upstream);
   await button(page, "Save as draft").click();
   await expect(heading(page, "Listed cluster")).toBeVisible();
-  expect(await system.run(["export", "Listed cluster"])).toMatch(/api-key.*host: listed-cluster.*state: stopped/s);
+  const listed = await system.run(["export", "Listed cluster", "--format", "tidegate"]);
+  expect(listed).toMatch(/api-key.*host: listed-cluster.*state: stopped/s);
 
   await system.apply(Array.from({ length: 25 }, (_, index) => system.api(`listed-proxy-${index + 10}`)));
   await page.getByRole("navigation", { name: "Breadcrumbs" }).getByRole("link").click();
@@ -121,7 +122,8 @@ test("files and descriptions of APIs are imported after a preview", async ({ pag
   await button(page, "Create API").click();
   await expect(heading(page, "Imported pets")).toBeVisible();
   expect(await system.run(["export", "Imported pets"])).toContain(server);
-  expect(await system.run(["export", "Imported pets"])).toContain("maxConcurrentConnections: 1024");
+  const stored = await system.run(["export", "Imported pets", "--format", "tidegate"]);
+  expect(stored).toContain("maxConcurrentConnections: 1024");
 
   await page.goto(system.url("import-api"));
   const short = `apiVersion: tidegate/v2\nkind: Api\nmetadata: {name: apis-short}\nspec:\n  path: /apis-short\n  target: ${server}\n  plans: [{name: Keys, security: api-key}]`;
@@ -145,7 +147,7 @@ test("files and descriptions of APIs are imported after a preview", async ({ pag
   await expectAccessible(page);
   await button(page, "Create API").click();
   await expect(heading(page, "Imported events")).toBeVisible();
-  expect(await system.run(["export", "Imported events"])).toContain("type: mqtt5");
+  expect(await system.run(["export", "Imported events", "--format", "tidegate"])).toContain("type: mqtt5");
 
   await page.goto(system.url("apis/Imported events/general"));
   const exported = async (...leftOut: string[]) => {
@@ -158,6 +160,18 @@ test("files and descriptions of APIs are imported after a preview", async ({ pag
   };
   expect(await exported()).toMatchObject({ pages: [{ type: "ASYNCAPI" }] });
   expect(await exported("Pages")).not.toHaveProperty("pages");
+});
+
+test("the YAML of an API has the short forms and the defaults of tidegate/v2", async ({ page, system }) => {
+  await system.apply([system.api("apis-yaml")]);
+  await page.goto(system.url("apis/apis-yaml/yaml"));
+  await expect(field(page, "Definition")).toContainText("path: /apis-yaml");
+  const plans = [{ name: "Free", security: "key-less", rateLimit: "5/minute" }];
+  const document = { name: "apis-yaml", id: "apis-yaml", path: "/apis-yaml", target: "http://a.invalid", plans };
+  await field(page, "Definition").fill(JSON.stringify(document));
+  await save(page);
+  expect(await system.run("export apis-yaml")).toContain("rateLimit: 5/minute");
+  expect(await system.run("export apis-yaml --format tidegate")).toContain("readTimeout: 60000");
 });
 
 test("forms show errors, and keep unknown fields and encrypted values", async ({ page, system }) => {
@@ -248,7 +262,7 @@ test("logging, tracing, discovery and the details of a plan have forms", async (
   await enter(page, "Characteristics", "No key needed");
   await enter(page, "Excluded groups", "apis-outsiders");
   await save(page);
-  expect(parse(await system.run("export apis-forms")).spec).toMatchObject({
+  expect(parse(await system.run("export apis-forms --format tidegate")).spec).toMatchObject({
     analytics: {
       logging: { mode: { entrypoint: true }, phase: { request: true }, content: { payload: true } },
       tracing: { enabled: true },

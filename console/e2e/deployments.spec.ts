@@ -121,7 +121,8 @@ test("deploy, roll back and promote say beforehand what they will do", async ({ 
   await dialog.getByLabel("Path").fill("/announced-copy");
   await inDialog(page, "Copy").click();
   await expect(page.getByRole("heading", { name: "announced copy" })).toBeVisible();
-  expect(await system.run(["export", "announced copy", "-e", "promoted"])).toMatch(/announced-copy.*rate-limit/s);
+  const promoted = await system.run(["export", "announced copy", "-e", "promoted", "--format", "tidegate"]);
+  expect(promoted).toMatch(/announced-copy.*rate-limit/s);
 });
 
 test("a breaking change needs consent, and a failed preview does not prevent a stop @smoke", async ({

@@ -136,5 +136,5 @@ test("an import leaves out parts of an export, and the flows of a description", 
   await page.getByLabel("Add an empty flow for each operation").uncheck();
   await button(page, "Create API").click();
   await expect(page.getByRole("heading", { level: 1, name: "Flat" })).toBeVisible();
-  expect(await system.run("export Flat")).not.toContain("selectors");
+  expect(await system.run("export Flat --format tidegate")).not.toContain("selectors");
 });

@@ -144,7 +144,7 @@ test("a form begins with its task, and an expression is completed and checked", 
   await page.getByRole("textbox", { name: "Script", exact: true }).fill("response.headers.set('X-Script', 'ran');");
   await button(page, "Done").click();
   await save(page);
-  const [flow] = parse(await system.run("export studio-task")).spec.flows;
+  const [flow] = parse(await system.run("export studio-task --format tidegate")).spec.flows;
   expect(flow.request).toMatchObject([
     { onExpressionError: "fail", configuration: { onUnreachable: "local", addHeaders: true } },
   ]);

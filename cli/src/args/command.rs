@@ -89,10 +89,10 @@ impl Cli {
 /// Format of an API definition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum FormatArgument {
-    /// Native YAML
-    Tidegate,
-    /// Native YAML as tidegate/v2, with the same behaviour
+    /// tidegate/v2, even if that drops unknown fields
     V2,
+    /// tidegate/v1: the stored fields, with Gravitee's defaults
+    Tidegate,
     /// Gravitee management export, JSON
     Gravitee,
     /// Gravitee Kubernetes operator manifest, YAML

@@ -2,8 +2,6 @@
 
 use std::path::PathBuf;
 
-use tidegate_model::Edition;
-
 use super::command::FormatArgument;
 use crate::commands::{client::Kind, kinds};
 
@@ -28,16 +26,12 @@ pub(crate) struct ImportArgs {
     pub with_validation: bool,
     #[command(flatten)]
     pub documentation: Documentation,
-    /// Give the API, or what an update adds, the defaults of v1 or v2
-    #[arg(long, value_name = "EDITION", default_value = "v1", value_parser = edition)]
-    pub edition: Edition,
+    /// Import with the defaults of tidegate/v2, as without this option
+    #[arg(long = "edition", id = "edition", hide = true, value_parser = ["v2"])]
+    _edition: Option<String>,
     /// Check the document and show the result, without storing anything
     #[arg(long)]
     pub dry_run: bool,
-}
-
-fn edition(name: &str) -> Result<Edition, String> {
-    Edition::from_name(name).map_err(|found| format!("expected {}", found.expected))
 }
 
 /// Whether an imported API gets a page.
@@ -69,8 +63,12 @@ pub(crate) struct ExportArgs {
     /// Resource kind
     #[arg(long, short, value_name = "KIND", default_value = "api", value_parser = kinds::parser(Kind::is_editable))]
     pub kind: &'static Kind,
-    #[command(flatten)]
-    pub version: Version,
+    /// Definition format; defaults to tidegate/v2, or to tidegate/v1 for an object that it would reject
+    #[arg(long, value_name = "FORMAT", value_enum)]
+    pub format: Option<FormatArgument>,
+    /// Export this deployment instead of the draft
+    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    pub number: u64,
     /// Parts of an API to leave out
     #[arg(long, value_name = "PARTS", value_delimiter = ',', ignore_case = true, conflicts_with = "all",
         value_parser = ["groups", "media", "members", "metadata", "pages", "plans"])]
@@ -90,30 +88,27 @@ pub(crate) struct EditArgs {
     /// Resource kind
     #[arg(long, short, value_name = "KIND", default_value = "api", value_parser = kinds::parser(Kind::is_editable))]
     pub kind: &'static Kind,
-    /// Edit as v1, or as v2 with its safe defaults
-    #[arg(long, value_name = "EDITION", default_value = "v1", value_parser = edition)]
-    pub edition: Edition,
+    /// Edit as tidegate/v2 even if that drops unknown fields
+    #[arg(long, hide = true, value_parser = ["v2"])]
+    pub edition: Option<String>,
     /// Show what it would break, and change nothing
     #[arg(long)]
     pub dry_run: bool,
-    /// Accept a breaking change from a tidegate/v2 manifest
+    /// Accept a breaking change
     #[arg(long)]
     pub allow_breaking: bool,
 }
 
 /// Format and version of the definition to export.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::Args)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Version {
-    /// Definition format
-    #[arg(long, value_name = "FORMAT", value_enum, default_value_t = FormatArgument::Tidegate)]
     pub format: FormatArgument,
-    /// Export this deployment instead of the draft
-    #[arg(long, default_value_t = 0, hide_default_value = true)]
+    /// The number of a deployment, or 0 for the draft.
     pub number: u64,
 }
 
 impl Version {
-    /// The draft in the native format.
+    /// The draft as it is stored, in `tidegate/v1`.
     pub(crate) const DRAFT: Self = Self {
         format: FormatArgument::Tidegate,
         number: 0,

@@ -41,7 +41,7 @@ pub(super) const DIFF: &str = "Examples:
   tidegate diff -f definitions --format markdown > comment.md
   tidegate diff -f definitions --exit-code   # for pipelines: 4 if there are differences";
 
-pub(super) const EXPORT: &str = "Examples:\n  tidegate export Orders > orders.yaml\n  tidegate export Orders --number 3   # deployment 3\n  tidegate export Orders --format v2\n  tidegate export Orders --format gravitee --exclude members,groups\n  tidegate export --all definitions";
+pub(super) const EXPORT: &str = "Examples:\n  tidegate export Orders > orders.yaml\n  tidegate export Orders --number 3   # deployment 3\n  tidegate export Orders --format gravitee --exclude members,groups\n  tidegate export --all definitions";
 
 pub(super) const GET: &str = "Examples:
   tidegate get apis

@@ -35,6 +35,8 @@ export interface DraftOptions {
   isReadOnly?: boolean;
   mode?: ApplyMode;
   edition?: Edition;
+  /** Saves a breaking change of a `v2` draft, for which its deployment then asks. */
+  allowBreaking?: boolean;
   onSaved?(result: ApplyResult): void;
 }
 
@@ -58,7 +60,7 @@ export interface Draft extends Editor {
   resolve(document?: JsonObject): void;
 }
 
-/** Returns the text to apply. Only a new document can be `v2`, whose defaults would change a stored one. */
+/** Returns the text to apply. Only a new or exported document can be `v2`, whose defaults would change a stored one. */
 export function manifest(
   kind: ManifestKind,
   { document: { name, id, "x-tidegate-metadata": more, ...spec }, etag }: Stored,
@@ -143,6 +145,7 @@ export function useDraft({
   isReadOnly = false,
   mode,
   edition,
+  allowBreaking,
   onSaved,
 }: DraftOptions): Draft & { change: Change } {
   const key = ["draft", callerName(), useEnvironment(), kind, id].join("/");
@@ -168,6 +171,7 @@ export function useDraft({
       const { results } = await write.mutateAsync({
         textDocuments: [{ text: manifest(kind, version, edition) }],
         mode,
+        allowBreaking,
       });
       clear();
       if (results[0]) onSaved?.(results[0]);

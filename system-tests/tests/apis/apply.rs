@@ -481,7 +481,7 @@ fn a_definition_is_changed_in_an_editor_and_no_text_is_lost(system: &System) -> 
     let output_text = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && output_text.contains("nothing was changed"));
 
-    let output = edit("s,type: proxy,type: proxxy,")?;
+    let output = edit(r"s,^spec:$,&\n  proxxy: 1,")?;
     let output_text = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(1), "{output_text}");
     let kept = output_text

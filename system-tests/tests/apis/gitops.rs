@@ -88,7 +88,7 @@ fn export_all_round_trips() -> anyhow::Result<()> {
 
     let folder = system.data_dir().join("definitions");
     let folder_name = folder.display().to_string();
-    let output_text = system.ok(&["export", "--all", &folder_name])?;
+    let output_text = system.ok(&["export", "--all", &folder_name, "--format", "tidegate"])?;
     assert!(output_text.starts_with("7 files"), "{output_text}");
     let mut written = files(&folder)?;
     assert!(written[Path::new("apis/stopped.yaml")].contains("state: stopped"));
@@ -115,7 +115,8 @@ fn export_all_round_trips() -> anyhow::Result<()> {
     let other = start()?;
     other.ok(&["apply", "-f", &folder_name])?;
     let copy = other.data_dir().join("definitions");
-    other.ok(&["export", "--all", &copy.display().to_string()])?;
+    let copy_name = copy.display().to_string();
+    other.ok(&["export", "--all", &copy_name, "--format", "tidegate"])?;
     assert_eq!(files(&copy)?, written);
     Ok(())
 }

@@ -64,36 +64,67 @@ fn a_converted_api_keeps_its_subscriptions_secrets_and_counters() -> anyhow::Res
     assert!(String::from_utf8(call()?.body)?.contains("s3cret"));
     assert_eq!(call()?.status, 429);
 
-    let pets = system.write("pets.yaml", PETS)?;
-    system.ok(&["import", &pets, "--edition", "v2"])?;
-    let without_servers = system.write("newer.yaml", &PETS.replace("servers:", "x-servers:"))?;
-    system.ok(&["import", &without_servers, "--update", "Pets"])?;
-    assert!(
-        system
-            .ok(&["export", "Pets"])?
-            .contains("maxConcurrentConnections: 1024")
-    );
-    let mut edit = system.command(&["edit", "Pets", "--edition", "v2"]);
-    let editor = r"sed -i 's/^spec:$/&\n  failover: {enabled: true}/'";
-    let edited = edit.env("VISUAL", editor).output()?;
-    assert!(edited.status.success(), "{edited:?}");
-    assert!(
-        system
-            .ok(&["export", "Pets"])?
-            .contains("idempotentOnly: true")
-    );
-
+    assert_commands_use_v2(&system)?;
     assert_calls_import_in_v2(&system)?;
 
     let folder = system.data_dir().join("converted").display().to_string();
-    system.ok(&["export", "--all", &folder, "--format", "v2"])?;
+    system.ok(&["export", "--all", &folder])?;
+    let file = std::fs::read_to_string(format!("{folder}/apis/shop.yaml"))?;
+    assert!(file.starts_with("apiVersion: tidegate/v2"), "{file}");
     system.ok(&["apply", "-f", &folder])?;
+    system.ok(&["diff", "-f", &folder, "--exit-code"])?;
 
-    let unknown = system.write(
-        "unknown.yaml",
-        &shop.replace("policy: quota", "policy: home-made"),
-    )?;
-    system.ok(&["apply", "-f", &unknown])?;
+    let unknown = shop.replace("policy: quota", "policy: home-made");
+    assert_rejected_api_stays_usable(&system, &unknown)
+}
+
+/// Returns the fields of an API as they are stored, with the defaults that were written into them.
+fn stored(system: &System, name: &str) -> anyhow::Result<String> {
+    system.ok(&["export", name, "--format", "tidegate"])
+}
+
+fn edit(system: &System, arguments: &[&str], script: &str) -> anyhow::Result<()> {
+    let mut command = system.command(&[&["edit"][..], arguments].concat());
+    let edited = command
+        .env("VISUAL", format!("sed -i '{script}'"))
+        .output()?;
+    assert!(edited.status.success(), "{edited:?}");
+    Ok(())
+}
+
+fn assert_commands_use_v2(system: &System) -> anyhow::Result<()> {
+    let pets = system.write("pets.yaml", PETS)?;
+    system.ok(&["import", &pets])?;
+    let without_servers = system.write("newer.yaml", &PETS.replace("servers:", "x-servers:"))?;
+    let update = ["import", &without_servers, "--update", "Pets"];
+    system.ok(&[&update[..], &["--edition", "v2"]].concat())?;
+    assert!(stored(system, "Pets")?.contains("maxConcurrentConnections: 1024"));
+
+    let failover = r"s/^spec:$/&\n  failover: {enabled: true}/";
+    edit(system, &["Pets"], failover)?;
+    assert!(stored(system, "Pets")?.contains("idempotentOnly: true"));
+    edit(system, &["Pets", "--edition", "v2"], "s/pets.test/a.test/")?;
+    let export = system.ok(&["export", "Pets"])?;
+    assert!(
+        export.starts_with("apiVersion: tidegate/v2") && export.contains("a.test"),
+        "{export}"
+    );
+    Ok(())
+}
+
+fn assert_rejected_api_stays_usable(system: &System, manifest: &str) -> anyhow::Result<()> {
+    system.ok(&["apply", "-f", &system.write("unknown.yaml", manifest)?])?;
+    edit(system, &["shop"], "s/X-Token/X-Edited/")?;
+    let export = system.run(&["export", "shop"])?;
+    assert!(
+        export.code == 0 && export.stderr.contains("written as tidegate/v1"),
+        "{export:?}"
+    );
+    for part in ["failovr", "home-made", "X-Edited"] {
+        assert!(export.stdout.contains(part), "{part}: {export:?}");
+    }
+    system.ok(&["apply", "-f", &system.write("again.yaml", &export.stdout)?])?;
+
     let export = system.run(&["export", "shop", "--format", "v2"])?;
     assert!(
         export.code == 1
@@ -115,7 +146,7 @@ fn assert_calls_import_in_v2(system: &System) -> anyhow::Result<()> {
         .json(201)?;
     grpc::import_v2(system, &PETS.replace("Pets", "Dogs"))?;
     for name in ["Cats", "Dogs"] {
-        let export = system.ok(&["export", name])?;
+        let export = stored(system, name)?;
         assert!(
             export.contains("maxConcurrentConnections: 1024"),
             "{export}"

@@ -44,7 +44,7 @@ fn references_follow_a_rename_and_ignore_the_next_holder_of_the_name() -> anyhow
     author.apply(&(by_api + &by_application + REFERRERS), "")?;
 
     let renamed = owner.ok("export Orders")?.replace("Orders", "Sales");
-    let output = owner.apply(&renamed, "-o json")?;
+    let output = owner.apply(&renamed, "--allow-breaking -o json")?;
     assert!(output.contains("references-stale"), "{output}");
     admin.apply(&application("store"), "")?;
     other.apply(&api("Orders", ""), "")?;

@@ -8,9 +8,10 @@ use std::{
 
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tidegate_check::edition::Unconvertible;
 use tidegate_model::slug;
 
-use super::{export_access, export_edition::Conversion};
+use super::{conversion::Conversion, export_access};
 use crate::{
     args::{ExportArgs, FormatArgument, Global, ResourceRef, Version},
     commands::{
@@ -33,13 +34,20 @@ const REQUEST_BYTES_MAX: usize = 15 << 20;
 type Files = BTreeMap<PathBuf, String>;
 
 pub(crate) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
-    let mut version = args.version;
-    let is_v2 = version.format == FormatArgument::V2;
-    if is_v2 {
-        version.format = FormatArgument::Tidegate;
-    }
+    let (format, conversion) = match args.format {
+        None => (FormatArgument::Tidegate, Some(Unconvertible::Keep)),
+        Some(FormatArgument::V2) => (FormatArgument::Tidegate, Some(Unconvertible::Convert)),
+        Some(other) => (other, None),
+    };
+    let conversion = conversion.map(Conversion::new);
+    let version = Version {
+        format,
+        number: args.number,
+    };
     match (args.all, args.name) {
-        (Some(folder), _) if version == Version::DRAFT => write_all(global, &folder, is_v2).await,
+        (Some(folder), _) if version == Version::DRAFT => {
+            write_all(global, &folder, conversion).await
+        }
         (Some(_), _) => Err(Failure::usage(
             "--all writes only the formats tidegate and v2",
         )),
@@ -55,12 +63,11 @@ pub(crate) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure
             } else {
                 return Err(Failure::usage("--exclude applies only to APIs"));
             };
-            if !is_v2 {
+            let Some(mut conversion) = conversion else {
                 return output::raw(&content);
-            }
-            let mut conversion = Conversion::default();
-            output::raw(conversion.convert(&name, &content)?.as_bytes())?;
-            warn(&conversion.left_out);
+            };
+            output::raw(conversion.convert(&name, &content)?.text.as_bytes())?;
+            warn(&conversion.warnings);
             conversion.finish()
         }
         (None, None) => Err(Failure::usage("specify a resource to export, or --all DIR")),
@@ -156,20 +163,24 @@ async fn read_all(global: &Global) -> Result<Contents, Failure> {
     })
 }
 
-async fn write_all(global: &Global, folder: &Path, is_v2: bool) -> Result<(), Failure> {
+async fn write_all(
+    global: &Global,
+    folder: &Path,
+    mut conversion: Option<Conversion>,
+) -> Result<(), Failure> {
     ensure_empty(folder)?;
     let Contents {
         mut files,
         mut left_out,
         lacks_routing,
     } = read_all(global).await?;
-    let mut conversion = Conversion::default();
-    if is_v2 {
+    if let Some(conversion) = &mut conversion {
         for (path, text) in &mut files {
-            *text = conversion.convert(&path.display().to_string(), text.as_bytes())?;
+            let name = path.display().to_string();
+            *text = conversion.convert(&name, text.as_bytes())?.text;
         }
+        left_out.append(&mut conversion.warnings);
     }
-    left_out.append(&mut conversion.left_out);
     left_out.extend(limits(&files));
     warn(&left_out);
     let routing = if lacks_routing {
@@ -193,7 +204,7 @@ async fn write_all(global: &Global, folder: &Path, is_v2: bool) -> Result<(), Fa
         &format!("{count} {unit} in {folder}"),
         &json!({ "files": files.keys().collect::<Vec<_>>(), "folder": folder.to_string(), "leftOut": left_out }),
     )?;
-    conversion.finish()
+    conversion.as_ref().map_or(Ok(()), Conversion::finish)
 }
 
 /// Describes what keeps the files from being applied to another cluster as they are.

@@ -1,7 +1,7 @@
 //! `import`: creates an API from an OpenAPI, WSDL or AsyncAPI document.
 
 use tidegate_import::{Imported, Options};
-use tidegate_model::{OPENAPI_BYTES_MAX, OpenapiImport};
+use tidegate_model::{Edition, OPENAPI_BYTES_MAX, OpenapiImport};
 use tidegate_proto::admin::v1::{ApplyMode, ApplyRequest, SourceDocument};
 use tidegate_wire::status::violations_status;
 
@@ -27,7 +27,7 @@ pub(crate) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
             with_validation: args.with_validation,
         },
         with_documentation: args.documentation.choice(),
-        edition: args.edition,
+        edition: Edition::V2,
     };
     if let Some(api) = args.update {
         return import_update::run(global, api, (&name, &content), options, args.dry_run).await;
@@ -60,7 +60,7 @@ pub(crate) async fn run(global: &Global, args: ImportArgs) -> Result<(), Failure
     {
         let (name, flag) = (&api.name, global.environment_flag());
         output::note(&format!(
-            "to publish it: add a plan with tidegate edit {name:?} --edition v2{flag}, then tidegate start {name:?}{flag}"
+            "to publish it: add a plan with tidegate edit {name:?}{flag}, then tidegate start {name:?}{flag}"
         ));
     }
     Ok(())

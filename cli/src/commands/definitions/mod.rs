@@ -1,13 +1,13 @@
 //! The commands that write, compare, export and explain definitions of any kind.
 
 pub(crate) mod apply;
+mod conversion;
 pub(crate) mod delete;
 pub(crate) mod diff;
 pub(crate) mod edit;
 pub(crate) mod explain;
 pub(crate) mod export;
 mod export_access;
-mod export_edition;
 pub(crate) mod import;
 mod import_update;
 pub(crate) mod mcp;

@@ -133,8 +133,8 @@ fn the_reference_of_fields_is_current() {
     let mut index = String::from(
         "# Fields of manifests
 
-A manifest has an `apiVersion`, a `kind`, `metadata` and a `spec`. These pages list the fields of `spec` for each kind, in both
-[editions](../concepts/editions.md). The heading of each section is also an argument of `tidegate explain`.
+A manifest has an `apiVersion`, a `kind`, `metadata` and a `spec`. These pages list the fields of `spec` for each kind of
+[manifest](../concepts/manifests.md). The heading of each section is also an argument of `tidegate explain`.
 
 The fields that all APIs have are under [Api](fields/api.md). The others have their own pages:
 

@@ -26,7 +26,7 @@ const ofApi = settingsOf("api");
 const IDENTITY = [ofApi("name", "Name", { ...NO_HELP, required: true }), ofApi("apiVersion", "Version", NO_HELP)];
 const LABELS = ofApi("labels", "Labels");
 const FORMATS = [
-  [Spelling.TIDEGATE, "Tidegate YAML"],
+  [Spelling.TIDEGATE_V2, "Tidegate YAML"],
   [Spelling.GRAVITEE, "Gravitee export"],
   [Spelling.GKO, "Kubernetes manifest"],
   [Spelling.OPENAPI, "OpenAPI description"],

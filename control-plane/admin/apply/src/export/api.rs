@@ -1,6 +1,7 @@
 //! Writes the draft or an earlier version of an API in a format.
 
 use serde_json::Value;
+use tidegate_check::edition::{ConvertedFile, Unconvertible};
 use tidegate_control_admin_apis::{apis, deployments::historic_document};
 use tidegate_control_admin_core::{AdminError, definition::text, document_text, etag, lookup};
 use tidegate_control_admin_portal::pages;
@@ -42,7 +43,7 @@ pub(crate) fn export(
         }
     };
     let (spelling, extension) = match request.spelling() {
-        proto::Spelling::Unspecified | proto::Spelling::Tidegate => {
+        proto::Spelling::Unspecified | proto::Spelling::Tidegate | proto::Spelling::TidegateV2 => {
             (DocumentFormat::Native, "yaml")
         }
         proto::Spelling::Gravitee => (DocumentFormat::Envelope, "json"),
@@ -78,14 +79,29 @@ pub(crate) fn export(
         in_sync: (record.deployed_number > 0)
             .then(|| api.deployment_state() == proto::DeploymentState::Deployed),
     };
-    let content = match spelling {
-        DocumentFormat::Envelope => document::export_for_gravitee(&canonical, &metadata),
-        _ => document::export(&canonical, spelling, &metadata),
-    };
+    let content = manifest_text(&canonical, request.spelling(), spelling, &metadata)?;
     Ok(document_text::exported(
         content,
         file_name(&canonical, extension),
     ))
+}
+
+fn manifest_text(
+    canonical: &Value,
+    requested: proto::Spelling,
+    format: DocumentFormat,
+    metadata: &ExportInfo,
+) -> Result<String, AdminError> {
+    let content = match format {
+        DocumentFormat::Envelope => document::export_for_gravitee(canonical, metadata),
+        _ => document::export(canonical, format, metadata),
+    };
+    if requested != proto::Spelling::TidegateV2 {
+        return Ok(content);
+    }
+    let converted = ConvertedFile::new(content.as_bytes(), Unconvertible::Keep)
+        .map_err(|violation| AdminError::Invalid(vec![violation]))?;
+    Ok(converted.commented())
 }
 
 /// Exports the API as an OpenAPI document.

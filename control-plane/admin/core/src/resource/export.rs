@@ -28,10 +28,10 @@ pub fn export<K: ResourceType>(
         }
         proto::Spelling::Gravitee => (DocumentFormat::Envelope, "json"),
         proto::Spelling::Gko => (DocumentFormat::Gko, "yaml"),
-        proto::Spelling::Openapi => {
+        proto::Spelling::Openapi | proto::Spelling::TidegateV2 => {
             return Err(AdminError::field(
                 "spelling",
-                "tidegate, gravitee or gko: only APIs have OpenAPI",
+                "tidegate, gravitee or gko: only APIs have the others",
             ));
         }
     };

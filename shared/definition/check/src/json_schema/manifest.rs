@@ -40,12 +40,13 @@ pub fn json_schema(kinds: impl IntoIterator<Item = (&'static str, Field)>) -> Va
     let metadata = v1.field(&METADATA, METADATA.description);
     let v2_metadata = v2.field(&METADATA, METADATA.description);
     let definitions: Value = v1.schemas.into_iter().chain(v2.schemas).collect();
+    let versions = [Edition::V2, Edition::V1].map(Edition::api_version);
     json!({
         "$schema": "http://json-schema.org/draft-07/schema#",
         "title": "Tidegate manifest",
         "type": "object",
         "properties": {
-            "apiVersion": {"enum": Edition::ALL.map(Edition::api_version), "description": "The edition of the manifest."},
+            "apiVersion": {"enum": versions, "description": "The format of the manifest. Write `tidegate/v2`."},
             "kind": {"enum": names, "description": "What the manifest describes."},
             "metadata": metadata,
             "spec": any_spec,

@@ -4,6 +4,7 @@
 //! of which is kept only if the reader still produces the same resource. The reader's rules are therefore not repeated here.
 
 mod edit;
+mod file;
 mod flows;
 mod ignored;
 mod manifest;
@@ -13,4 +14,5 @@ mod shorten;
 #[cfg(test)]
 mod tests;
 
+pub use file::{ConvertedFile, Unconvertible};
 pub use manifest::{Converted, convert_to_v2};
