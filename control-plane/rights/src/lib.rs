@@ -25,7 +25,7 @@ pub use self::{
     error::AccessError,
     exclusion::{group_keeps_members, group_requires_mapping, unknown_name_effect},
     id_set::IdSet,
-    membership::Membership,
+    membership::{Declaration, Membership},
     principal::{Principal, Visible},
     rights::Rights,
     target::{Member, Target},

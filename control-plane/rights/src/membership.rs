@@ -32,6 +32,19 @@ pub struct Membership {
     /// Whether it is an ownership that someone else has transferred to the member, who was not asked.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_received: bool,
+    /// The document that has granted it. It ends when that document no longer lists the member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub declared_in: Option<Declaration>,
+}
+
+/// A document that lists members.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Declaration {
+    /// The `Members` manifest with this name.
+    Members(String),
+    /// The definition of the API that is the target.
+    Api,
 }
 
 impl Membership {
@@ -48,6 +61,7 @@ impl Membership {
             confined_by: BTreeSet::new(),
             is_mapped: false,
             is_received: false,
+            declared_in: None,
         }
     }
 

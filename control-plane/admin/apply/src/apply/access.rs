@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, diff::unified_diff, dry_run, render};
-use tidegate_control_admin_users::{members, members::Declared, users};
+use tidegate_control_admin_users::{
+    members::{self, Declared, MembersManifest},
+    users,
+};
 use tidegate_model::{
     Violation,
     access::{MEMBERS, MembersSpec, USER_MANIFEST, UserSpec},
@@ -66,13 +69,17 @@ impl Batch<'_> {
             let Some(spec) = MembersSpec::read(&document.canonical) else {
                 continue;
             };
-            let prunes = self.parsed.prunable.is_some();
+            let manifest = MembersManifest {
+                name: &document.name,
+                spec: &spec,
+                prunes: self.parsed.prunable.is_some(),
+            };
             let result = match members::declare(
                 (stored, &after),
                 self.principal,
+                self.parsed.registry,
                 &self.parsed.environment,
-                &spec,
-                prunes,
+                manifest,
             ) {
                 Ok(Declared {
                     target: Some(target),

@@ -238,9 +238,13 @@ impl<'a> Batch<'a> {
             return Ok(Vec::new());
         }
         let is_new = desired.stored.is_none();
-        desired
-            .members
-            .apply(self.state, self.principal, &target, is_new, &mut self.write)
+        desired.members.apply(
+            self.state,
+            self.principal,
+            self.parsed.registry,
+            (&target, is_new),
+            &mut self.write,
+        )
     }
 
     /// Adds the changes that reach edges: a deployment if requested and there is something new, and

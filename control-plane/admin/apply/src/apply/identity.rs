@@ -20,12 +20,12 @@ use tidegate_model::{
     ApiId, ErrorCode, Notice, NoticeCode, PlanId, Violation,
     access::{Action, Permission},
     deployment::{Difference, differences},
-    document::{ApiDocument, set_manager},
+    document::{ApiDocument, DocumentFormat, set_manager},
 };
 use tidegate_proto::admin::v1::ApplyMode;
 use tidegate_state::{ApiRecord, Resource, query};
 
-use super::{batch::Batch, members::Import, promoted, properties, request::ParsedApply};
+use super::{batch::Batch, members::{Import, Manifest}, promoted, properties, request::ParsedApply};
 
 /// Maximum number of changes listed in a conflict.
 const CHANGES_MAX: usize = 20;
@@ -208,6 +208,9 @@ impl Batch<'_> {
                 original,
                 (&self.parsed.environment, copy.as_ref()),
             )?;
+        } else if replaced.is_none() && matches!(api.format, DocumentFormat::Native | DocumentFormat::Gko) {
+            let is_export = api.etag.is_some() || !self.parsed.if_match.is_empty();
+            members.manifest = Some(Manifest::new(&api.canonical, is_export));
         }
         Ok((
             replaced

@@ -1,7 +1,8 @@
 //! Applies the `members` and `groups` of an API definition.
 //!
 //! An entry whose user or group exists becomes a membership, and is not stored in the draft.
-//! Other entries stay there, so that nothing is lost. No membership is removed.
+//! Other entries stay there, so that nothing is lost. A manifest also ends the memberships that it has granted
+//! and no longer lists.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,11 +12,11 @@ use tidegate_control_admin_core::{
     AdminError, PreparedWrite, definition::text, registry::Registry,
 };
 use tidegate_control_admin_users::{members, members::grantable_role};
-use tidegate_control_rights::{GROUPS, Member, Membership, Principal, Target, User, decode};
+use tidegate_control_rights::{Declaration, GROUPS, Member, Membership, Principal, Target, User, decode};
 use tidegate_model::{
     Notice, NoticeCode,
     access::{
-        MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, ROLES_MAX, Scope, USER, check_access_name,
+        Action, MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, Permission, ROLES_MAX, Scope, USER, check_access_name,
         default_api_role,
     },
 };
@@ -29,7 +30,29 @@ pub(crate) struct Import {
     groups: BTreeMap<String, String>,
     /// Those of the API that the definition is promoted from.
     copied: Vec<Membership>,
+    /// `None` for a document that only adds members, as an import of Gravitee does.
+    pub manifest: Option<Manifest>,
     pub notices: Vec<Notice>,
+}
+
+/// What a manifest says about the members of its API.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Manifest {
+    /// An export describes memberships that were granted elsewhere, and may omit its lists.
+    is_export: bool,
+    lists_users: bool,
+    lists_groups: bool,
+}
+
+impl Manifest {
+    pub(crate) fn new(document: &Value, is_export: bool) -> Self {
+        let lists = |field| !is_export || document.get(field).is_some();
+        Self {
+            is_export,
+            lists_users: lists("members"),
+            lists_groups: lists("groups"),
+        }
+    }
 }
 
 impl Import {
@@ -146,11 +169,11 @@ impl Import {
         &self,
         state: &dyn StateReader,
         principal: &Principal<'_>,
-        api: &Target,
-        is_new: bool,
+        registry: Registry,
+        (api, is_new): (&Target, bool),
         write: &mut PreparedWrite,
     ) -> Result<Vec<String>, AdminError> {
-        let mut changed = Vec::new();
+        let mut changed = self.remove_unlisted(state, principal, api, write)?;
         for original in &self.copied {
             members::store(state, write, &moved(principal, original, api)?)?;
             changed.push(becomes(original));
@@ -201,16 +224,66 @@ impl Import {
                 ));
             }
             let after = members::granted(principal, api, member, roles)?;
-            // A definition does not state the role of a group.
-            let is_kept = |(before, _): (Membership, _)| {
-                before.roles == after.roles || matches!(after.member, Member::Group(_))
-            };
-            if !Membership::get(state, api, &after.member)?.is_some_and(is_kept) {
-                members::store(state, write, &after)?;
-                changed.push(becomes(&after));
-            }
+            changed.extend(self.grant(state, principal, registry, after, write)?);
         }
         Ok(changed)
+    }
+
+    /// Returns a line if the member or its roles are new.
+    fn grant(
+        &self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+        registry: Registry,
+        mut after: Membership,
+        write: &mut PreparedWrite,
+    ) -> Result<Option<String>, AdminError> {
+        // A definition does not state the role of a group.
+        let is_group = matches!(after.member, Member::Group(_));
+        let kept = Membership::get(state, &after.target, &after.member)?
+            .filter(|(before, _)| is_group || before.roles == after.roles);
+        let Some((kept, _)) = kept else {
+            after.declared_in = self.manifest.map(|_| Declaration::Api);
+            members::store(state, write, &after)?;
+            return Ok(Some(becomes(&after)));
+        };
+        if self.manifest.is_some_and(|manifest| !manifest.is_export)
+            && let Some(adopted) =
+                members::adopted(state, principal, registry, &kept, &Declaration::Api)?
+        {
+            members::store(state, write, &adopted)?;
+        }
+        Ok(None)
+    }
+
+    /// Ends the memberships that the manifest has granted and no longer lists. Returns a line for each.
+    fn remove_unlisted(
+        &self,
+        state: &dyn StateReader,
+        principal: &Principal<'_>,
+        api: &Target,
+        write: &mut PreparedWrite,
+    ) -> Result<Vec<String>, AdminError> {
+        let Some(manifest) = self.manifest else {
+            return Ok(Vec::new());
+        };
+        let mut removed = Vec::new();
+        for held in Membership::all_in(state, api)? {
+            let is_unlisted = match &held.member {
+                Member::User(name) => manifest.lists_users && !self.users.contains_key(name.as_str()),
+                Member::Group(name) => manifest.lists_groups && !self.groups.contains_key(name),
+            };
+            // The exports of a caller who may not list members have no users.
+            if is_unlisted
+                && held.declared_in == Some(Declaration::Api)
+                && !held.is_primary_owner()
+                && principal.may(api, Permission::Member, Action::Read)?
+            {
+                members::delete(state, write, &held)?;
+                removed.push(format!("{} is no longer a member", held.member));
+            }
+        }
+        Ok(removed)
     }
 }
 

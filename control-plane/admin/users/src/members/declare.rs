@@ -1,9 +1,9 @@
 //! Prepares the write that makes the members of a target match a `Members` manifest.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt::Display};
 
-use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup};
-use tidegate_control_rights::{Member, Membership, Principal, Target};
+use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, registry::Registry};
+use tidegate_control_rights::{Declaration, Member, Membership, Principal, Target};
 use tidegate_model::{
     Notice, NoticeCode, Violation,
     access::{Action, MemberSpec, MembersSpec, MembersTarget, OWNER, PRIMARY_OWNER, Permission},
@@ -26,6 +26,46 @@ pub struct Declared {
     pub notices: Vec<Notice>,
 }
 
+impl Declared {
+    fn for_other_environment(other: impl Display) -> Self {
+        let message = format!("not applied, because these are the members in {other}");
+        let notice = Notice::new(NoticeCode::OtherEnvironment, "environment", message);
+        Self {
+            notices: vec![notice],
+            ..Self::default()
+        }
+    }
+}
+
+/// A `Members` manifest in a request.
+#[derive(Clone, Copy)]
+pub struct MembersManifest<'a> {
+    pub name: &'a str,
+    pub spec: &'a MembersSpec,
+    /// Whether the members that something else has added are removed too.
+    pub prunes: bool,
+}
+
+/// Returns a stored membership as one that `declaration` grants, unless a document grants it already or the caller may
+/// not change it.
+pub fn adopted(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    registry: Registry,
+    membership: &Membership,
+    declaration: &Declaration,
+) -> Result<Option<Membership>, AdminError> {
+    if membership.declared_in.is_some() || membership.is_mapped {
+        return Ok(None);
+    }
+    let adopted = Membership {
+        declared_in: Some(declaration.clone()),
+        ..membership.clone()
+    };
+    let is_allowed = registry.allows(state, principal, adopted.put_op())?;
+    Ok(is_allowed.then_some(adopted))
+}
+
 /// Describes a membership in a diff.
 pub fn line(Membership { member, roles, .. }: &Membership) -> String {
     format!("{member} {}", Vec::from_iter(roles.clone()).join(", "))
@@ -37,24 +77,16 @@ pub fn line(Membership { member, roles, .. }: &Membership) -> String {
 pub fn declare(
     (stored, state): (&dyn StateReader, &dyn StateReader),
     principal: &Principal<'_>,
+    registry: Registry,
     environment: &EnvironmentId,
-    spec: &MembersSpec,
-    prunes: bool,
+    MembersManifest { name, spec, prunes }: MembersManifest<'_>,
 ) -> Result<Declared, AdminError> {
     if let Some(other) = spec
         .environment
         .as_ref()
         .filter(|other| *other != environment)
     {
-        let message = format!("not applied, because these are the members in {other}");
-        return Ok(Declared {
-            notices: vec![Notice::new(
-                NoticeCode::OtherEnvironment,
-                "environment",
-                message,
-            )],
-            ..Declared::default()
-        });
+        return Ok(Declared::for_other_environment(other));
     }
     let target = find(state, environment, &spec.target)?;
     require_visible(stored, principal, &target)?;
@@ -63,6 +95,14 @@ pub fn declare(
         .map(|one| (one.member.clone(), one))
         .collect();
     let mut wanted = all_listed(state, principal, &target, spec, &before)?;
+    let declaration = Declaration::Members(name.to_owned());
+    for membership in wanted.values_mut() {
+        if before.get(&membership.member) != Some(membership) {
+            membership.declared_in = Some(declaration.clone());
+        } else if let Some(adopted) = adopted(stored, principal, registry, membership, &declaration)? {
+            *membership = adopted;
+        }
+    }
     let mut declared = Declared {
         notices: gateway_controller::keep(&before, &mut wanted, prunes),
         ..Declared::default()
@@ -73,27 +113,27 @@ pub fn declare(
     {
         wanted.insert(previous.member.clone(), previous.clone());
     }
-    for extra in before
-        .values()
-        .filter(|one| !one.is_mapped && !wanted.contains_key(&one.member))
-    {
-        if prunes {
+    for extra in before.values().filter(|held| !held.is_mapped) {
+        if wanted.contains_key(&extra.member) {
+            continue;
+        }
+        if extra.declared_in.as_ref() == Some(&declaration) {
             changes::delete(state, &mut declared.write, extra)?;
-        } else {
-            let message = format!("{} is a member too", extra.member);
-            declared
-                .notices
-                .push(Notice::new(NoticeCode::UnlistedMember, "members", message));
+            declared.changes.push(format!("-{}", line(extra)));
+            continue;
         }
         declared.unlisted.push(extra.clone());
-    }
-    if let Some(previous) =
-        previous.filter(|previous| !prunes && !wanted.contains_key(&previous.member))
-    {
-        wanted.insert(
-            previous.member.clone(),
-            changes::granted(principal, &target, previous.member.clone(), [OWNER])?,
-        );
+        if prunes {
+            changes::delete(state, &mut declared.write, extra)?;
+            continue;
+        }
+        let message = format!("{} is a member too", extra.member);
+        let notice = Notice::new(NoticeCode::UnlistedMember, "members", message);
+        declared.notices.push(notice);
+        if extra.is_primary_owner() {
+            let demoted = changes::granted(principal, &target, extra.member.clone(), [OWNER])?;
+            wanted.insert(extra.member.clone(), demoted);
+        }
     }
     store_changed(state, &before, &wanted, &mut declared)?;
     Ok(Declared {
@@ -116,11 +156,12 @@ fn store_changed(
     changed.sort_by_key(|one| one.is_primary_owner());
     for membership in changed {
         changes::store(state, &mut declared.write, membership)?;
-        declared.changes.extend(
-            before
-                .get(&membership.member)
-                .map(|before| format!("-{}", line(before))),
-        );
+        let before = before.get(&membership.member);
+        if before.is_some_and(|before| !before.is_mapped && before.roles == membership.roles) {
+            continue;
+        }
+        let removal = before.map(|before| format!("-{}", line(before)));
+        declared.changes.extend(removal);
         declared.changes.push(format!("+{}", line(membership)));
     }
     Ok(())
