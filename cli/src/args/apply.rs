@@ -111,7 +111,7 @@ pub(crate) struct ApplyArgs {
     /// Validate all, store in several transactions, and prune last
     #[arg(long)]
     pub batch: bool,
-    /// Accept a breaking change from a tidegate/v2 manifest
+    /// Accept a change that opens an API or locks clients out
     #[arg(long)]
     pub allow_breaking: bool,
     /// Deploy everything after storing it

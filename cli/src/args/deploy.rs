@@ -28,6 +28,9 @@ pub(crate) struct DeployArgs {
     /// Deploy even content that a gate has rolled back
     #[arg(long)]
     pub force: bool,
+    /// Accept a change that opens an API
+    #[arg(long)]
+    pub allow_breaking: bool,
     /// Show what it would break, and change nothing
     #[arg(long, conflicts_with_all = ["wait", "min_edges"])]
     pub dry_run: bool,
@@ -64,6 +67,9 @@ pub(crate) struct RollbackArgs {
     pub message: Option<String>,
     #[command(flatten)]
     pub wait: WaitArgs,
+    /// Accept a change that opens an API
+    #[arg(long)]
+    pub allow_breaking: bool,
     /// Show what it would break, and change nothing
     #[arg(long, conflicts_with_all = ["wait", "min_edges"])]
     pub dry_run: bool,
@@ -73,6 +79,9 @@ pub(crate) struct RollbackArgs {
 pub(crate) struct StopArgs {
     #[command(flatten)]
     pub what: ResourceRef,
+    /// Accept a change that opens an API
+    #[arg(long)]
+    pub allow_breaking: bool,
     /// Show what it would break, and change nothing
     #[arg(long)]
     pub dry_run: bool,

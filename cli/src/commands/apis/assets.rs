@@ -198,7 +198,7 @@ pub(crate) async fn undeploy(global: &Global, args: StopArgs) -> Result<(), Fail
     if args.dry_run {
         return change.dry_run(global).await;
     }
-    let shown = change.announce(global).await;
+    let shown = change.check(global, args.allow_breaking).await?;
     let request = UndeployAssetRequest {
         environment: global.environment.clone(),
         kind: kind.into(),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use tidegate_impact::FindingKind;
 use tidegate_proto::admin::v1::{
     ApplyResponse, AssetKind, Impact, ImpactFinding, PreviewDeploymentRequest,
     PreviewDeploymentResponse, PreviewImpactRequest, api_service_client::ApiServiceClient,
@@ -83,6 +84,30 @@ impl<'a> Change<'a> {
             return Shown::unchecked();
         }
         Shown::print(global, &preview.impact)
+    }
+
+    /// Like [`Self::announce`], but fails if the action would open access without the user's consent.
+    pub(crate) async fn check(self, global: &Global, allows_breaking: bool) -> Result<Shown, Failure> {
+        if allows_breaking {
+            return Ok(self.announce(global).await);
+        }
+        let preview = match self.preview(global).await {
+            Ok(preview) => preview,
+            Err(failure) if failure.is_transient() => return Err(failure),
+            // The action has the same cause to fail, and explains it better.
+            Err(_) => return Ok(Shown::default()),
+        };
+        let mut found = preview.impact.iter().flat_map(|impact| &impact.findings);
+        let opens = found.any(|finding| finding.breaking && FindingKind::opens_access(&finding.code));
+        if !opens {
+            return Ok(Shown::print(global, &preview.impact));
+        }
+        let lines = findings::lines(&preview.impact).into_iter();
+        let causes: Vec<_> = lines.map(|line| format!("{}: {}", line.label, line.text)).collect();
+        Err(Failure::failed(format!(
+            "this opens access, so nothing was changed\n{}\nif that is intended, add --allow-breaking",
+            causes.join("\n")
+        )))
     }
 
     pub(crate) async fn preview(

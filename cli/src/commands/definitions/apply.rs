@@ -32,6 +32,7 @@ pub(crate) async fn apply(global: &Global, args: ApplyArgs) -> Result<(), Failur
         skip_rollout: args.no_waves,
         force: args.force,
         allow_breaking: args.allow_breaking,
+        rejects_opening: true,
         label: args.label.unwrap_or_default(),
         message: args.message.unwrap_or_default(),
         if_match: args.if_match.unwrap_or_default(),

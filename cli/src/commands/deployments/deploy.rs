@@ -28,7 +28,7 @@ pub(crate) async fn deploy(global: &Global, args: DeployArgs) -> Result<(), Fail
     if args.dry_run {
         return change.dry_run(global).await;
     }
-    let shown = change.announce(global).await;
+    let shown = change.check(global, args.allow_breaking).await?;
     let request = DeployApiRequest {
         environment: global.environment.clone(),
         api: args.what.name.clone(),
@@ -63,7 +63,7 @@ pub(crate) async fn rollback(global: &Global, args: RollbackArgs) -> Result<(), 
     if args.dry_run {
         return change.dry_run(global).await;
     }
-    let shown = change.announce(global).await;
+    let shown = change.check(global, args.allow_breaking).await?;
     let request = RollbackApiRequest {
         environment: global.environment.clone(),
         api: args.api.clone(),

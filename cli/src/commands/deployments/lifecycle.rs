@@ -18,6 +18,11 @@ use crate::{
 
 pub(crate) async fn start(global: &Global, target: ResourceRef) -> Result<(), Failure> {
     if let Some(kind) = target.kind.asset {
+        let change = Change::new(Action::Deploy, Some(kind), &target.name);
+        let checked = change.check(global, false).await;
+        let shown = checked.map_err(|failure| {
+            failure.map_message(|message| message.replace("add --allow-breaking", "use `deploy --allow-breaking`"))
+        })?;
         let request = DeployApiRequest {
             environment: global.environment.clone(),
             api: target.name.clone(),
@@ -25,7 +30,7 @@ pub(crate) async fn start(global: &Global, target: ResourceRef) -> Result<(), Fa
             ..DeployApiRequest::default()
         };
         let deployment = assets::deploy(global, kind, request).await?;
-        impact::show(global, &deployment.impact);
+        shown.update(global, deployment.impact.as_ref());
         return deploy::print_deployment(
             global,
             TargetKind::Asset(kind),

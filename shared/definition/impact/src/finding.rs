@@ -63,6 +63,12 @@ pub enum FindingKind {
 }
 
 impl FindingKind {
+    /// Returns whether the finding with this stable name lets in requests that are rejected now.
+    #[must_use]
+    pub fn opens_access(code: &str) -> bool {
+        [Self::AccessOpens, Self::ProtectionRemoved].map(Self::as_str).contains(&code)
+    }
+
     /// Returns its stable name.
     #[must_use]
     pub const fn as_str(self) -> &'static str {

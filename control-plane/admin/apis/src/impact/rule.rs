@@ -8,7 +8,7 @@ use std::{
 use tidegate_control_admin_core::{
     AdminError, CheckRule, PendingWrite,
     asset_kinds::asset_kind,
-    impact::{Cause, Impacts, describe},
+    impact::{Cause, ImpactScope, Impacts, describe},
     write::Notices,
 };
 use tidegate_control_distribution::edges::EdgeDirectory;
@@ -62,7 +62,7 @@ impl CheckRule for ChangeImpact {
             Err(deferred @ AdminError::Deferred(_)) => return Err(deferred),
             // Findings that only inform must not prevent a write, least of all the one that repairs or stops an API.
             Err(error)
-                if write.prepared.impact.guarded.is_empty() && !write.prepared.ops.is_empty() =>
+                if write.prepared.impact.guarded.is_empty() && write.prepared.impact.kept_closed.is_empty() && !write.prepared.ops.is_empty() =>
             {
                 tracing::warn!(?error, "cannot find the impact of a write");
                 unknown(&write.prepared.ops)
@@ -132,6 +132,12 @@ pub fn reject_breaking(findings: impl Iterator<Item = ImpactFinding>) -> Result<
     Err(AdminError::precondition(ErrorCode::BreakingChange, message))
 }
 
+fn needs_consent(scope: &ImpactScope, causes: &[Cause], finding: &ImpactFinding) -> bool {
+    let opens_access = FindingKind::opens_access(&finding.code);
+    let rejects = |cause| scope.guarded.contains(cause) || (opens_access && scope.kept_closed.contains(cause));
+    finding.breaking && causes.iter().any(rejects)
+}
+
 fn assess(
     write: &PendingWrite<'_>,
     edges: Option<&Arc<EdgeDirectory>>,
@@ -177,7 +183,6 @@ fn assess(
             let Some(cause) = causes.first().filter(|_| !findings.is_empty()) else {
                 continue;
             };
-            let is_guarded = causes.iter().any(|cause| scope.guarded.contains(cause));
             let audience = Audience::read(write, environment, &stored.value, &mut budget)?;
             let assessment = impacts.entry(cause.clone()).or_default();
             for finding in findings {
@@ -188,7 +193,7 @@ fn assess(
                     && !scope.is_preview
                     && change.deployment.is_none()
                     && !change.is_deleted;
-                assessment.needs_allow_breaking |= is_guarded && finding.fields.breaking;
+                assessment.needs_allow_breaking |= needs_consent(scope, &causes, &finding.fields);
                 assessment.add(finding);
             }
         }
@@ -288,7 +293,7 @@ fn add_dependents(
         for apis in sets {
             let (known, new): (BTreeSet<_>, BTreeSet<_>) =
                 apis.into_iter().partition(|api| affected.contains_key(api));
-            let count = if comparison.scope.guarded.contains(&cause) {
+            let count = if comparison.scope.can_reject(&cause) {
                 new.len()
             } else {
                 limit.max(DEPENDENTS_MIN)

@@ -66,7 +66,7 @@ impl ParsedApply {
         }
         // The dry run judges the result. A state between two steps may be breaking although the result is not.
         let breaking = self.breaking;
-        if breaking == BreakingChanges::RejectedInV2 {
+        if breaking.are_rejected_in_v2() {
             self.breaking = BreakingChanges::CheckedBefore;
         }
         let whole = self.clone();

@@ -43,8 +43,18 @@ pub struct ImpactScope {
     pub transfer: Option<Box<PlanTransfer>>,
     /// The objects whose changes must not be breaking.
     pub guarded: BTreeSet<Cause>,
+    /// The objects whose changes must not open access.
+    pub kept_closed: BTreeSet<Cause>,
     /// Whether their breaking changes are reported instead of rejected.
     pub is_preview: bool,
     /// Whether the caller has explicitly allowed breaking changes.
     pub has_consent: bool,
+}
+
+impl ImpactScope {
+    /// Returns whether a finding about this object can reject the write.
+    #[must_use]
+    pub fn can_reject(&self, cause: &Cause) -> bool {
+        self.guarded.contains(cause) || self.kept_closed.contains(cause)
+    }
 }
