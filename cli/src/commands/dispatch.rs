@@ -28,6 +28,9 @@ use crate::{
 
 /// Runs one command.
 pub(crate) async fn run(mut cli: Cli) -> Result<(), Failure> {
+    if write_environment::may_write(&cli.command) {
+        connection::require_one_cluster(&cli.global)?;
+    }
     connection::use_default_environment(&mut cli.global);
     if matches!(
         cli.command,

@@ -16,6 +16,9 @@ use crate::{args::Global, failure::Failure, private_file};
 
 /// Names the `endpoints.json` of a running system.
 const ENDPOINTS_VARIABLE: &str = "TIDEGATE_ENDPOINTS";
+/// The contexts that need no saved login of their name: the login without a name, and `tidegate dev`.
+const DEFAULT_CONTEXT: &str = "default";
+const DEV_CONTEXT: &str = "dev";
 /// The default gRPC port of nodes.
 const PORT: u16 = 7400;
 
@@ -166,7 +169,11 @@ pub(crate) fn named_context(global: &Global) -> Option<&str> {
 /// Returns the login that commands use without connection flags.
 fn default_login(global: &Global) -> Result<Option<Login>, Failure> {
     if let Some(name) = named_context(global) {
-        let login = load_login(&login_file(Some(name))?)?;
+        let login = match load_login(&login_file(Some(name))?)? {
+            None if name == DEFAULT_CONTEXT => load_login(&login_file(None)?)?,
+            None if name == DEV_CONTEXT => Some(from_endpoints(&dev_endpoints()?)?),
+            saved => saved,
+        };
         let missing = || {
             Failure::usage(format!(
                 "no saved login named {name:?}: tidegate login --context {name} --server …"
@@ -180,11 +187,34 @@ fn default_login(global: &Global) -> Result<Option<Login>, Failure> {
     if let Some(login) = load_login(&login_file(None)?)? {
         return Ok(Some(login));
     }
-    let running = default_data_dir()?.join("endpoints.json");
+    let running = dev_endpoints()?;
     running
         .exists()
         .then(|| from_endpoints(&running))
         .transpose()
+}
+
+/// Returns the file that exists while `tidegate dev` runs in the default directory.
+fn dev_endpoints() -> Result<PathBuf, Failure> {
+    Ok(default_data_dir()?.join("endpoints.json"))
+}
+
+/// Fails if nothing names the cluster, and there is both a saved login and a running `tidegate dev`.
+pub(crate) fn require_one_cluster(global: &Global) -> Result<(), Failure> {
+    let is_named = named_context(global).is_some()
+        || !servers(global).is_empty()
+        || global.endpoints.is_some()
+        || std::env::var_os(ENDPOINTS_VARIABLE).is_some_and(|path| !path.is_empty());
+    if is_named || !dev_endpoints().is_ok_and(|path| path.exists()) {
+        return Ok(());
+    }
+    let Some(saved) = load_login(&login_file(None)?)? else {
+        return Ok(());
+    };
+    Err(Failure::usage(format!(
+        "ambiguous cluster: add --context {DEV_CONTEXT} for the running `tidegate dev`, or --context {DEFAULT_CONTEXT} for {}",
+        saved.servers.join(", ")
+    )))
 }
 
 fn load_login(path: &Path) -> Result<Option<Login>, Failure> {

@@ -41,6 +41,25 @@ async fn has_several(global: &Global) -> bool {
     matches!(listed, Ok(Ok(all)) if all.len() > 1)
 }
 
+/// Returns whether a command may change something in the cluster. All verbs of a cluster-wide noun count.
+pub(crate) fn may_write(command: &Command) -> bool {
+    is_write(command)
+        || matches!(
+            command,
+            Command::Cluster(_)
+                | Command::Delete(_)
+                | Command::Edges { command: Some(_) }
+                | Command::Environment(_)
+                | Command::Group(_)
+                | Command::Kafka(_)
+                | Command::Member(_)
+                | Command::Promote(_)
+                | Command::Role(_)
+                | Command::Token(_)
+                | Command::User(_)
+        )
+}
+
 /// Returns whether a command, or its form without `--dry-run`, changes something in the selected environment.
 fn is_write(command: &Command) -> bool {
     match command {
