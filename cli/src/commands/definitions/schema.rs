@@ -26,6 +26,16 @@ pub(super) struct FieldRow {
     pub description: String,
 }
 
+impl FieldRow {
+    /// Returns the default of `tidegate/v2`.
+    pub(super) fn shown_default(&self) -> Option<&Value> {
+        [Some(&self.v2_default), self.default.as_ref()]
+            .into_iter()
+            .flatten()
+            .find(|value| !value.is_null())
+    }
+}
+
 /// What a path of `explain` leads to.
 pub(super) enum Subject {
     /// A field, and then those of its object, as rows.
@@ -170,6 +180,16 @@ mod tests {
     }
 
     #[test]
+    fn shows_the_default_of_v2_and_names_that_of_gravitee() {
+        let path = "api.endpointGroups.sharedConfiguration.http.readTimeout";
+        let Ok(Subject::Fields(field, _)) = resolve(path) else {
+            panic!("{path} is not a field");
+        };
+        assert_eq!(field.shown_default(), Some(&Value::from(60_000)));
+        assert!(field.description.contains("the default is `10000`"));
+    }
+
+    #[test]
     fn follows_lists_types_and_plugins() {
         for (path, expected) in [
             ("api.listeners.paths", "overrideAccess"),
@@ -190,7 +210,7 @@ mod tests {
                 "rate.limit {",
             ),
             ("group.metadata", "etag"),
-            ("api.plans.rateLimit", "Only `tidegate/v2` has this field."),
+            ("api.plans.rateLimit", "This is a short form."),
             ("api.request.configuration.quota.quota", "quota {"),
             ("api.endpointGroups.name", "can be left out"),
             (

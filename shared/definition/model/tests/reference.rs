@@ -42,8 +42,7 @@ const API_PAGES: [(&str, &str, &str); 7] = [
     ("api-endpoints", "endpoints", "endpointGroups target"),
 ];
 
-const LEGEND: &str = "The column Default is that of `tidegate/v1`, and the column Meaning says what differs in `tidegate/v2`.\n\
-                      [Fields of manifests](../fields.md) lists all pages.";
+const LEGEND: &str = "[Fields of manifests](../fields.md) lists all pages.";
 
 /// Returns the page in `fields/` that has the section of a path.
 fn page_of(path: &str) -> String {
@@ -111,7 +110,11 @@ impl Sections {
                 field.shape,
                 &field.shape.describe(),
             );
-            let default = match field.default.to_json() {
+            let default = match field.v2_default.to_json() {
+                serde_json::Value::Null => field.default.to_json(),
+                written => written,
+            };
+            let default = match default {
                 _ if field.is_required => "required".to_owned(),
                 serde_json::Value::Null => String::new(),
                 serde_json::Value::String(text) => format!("`{text}`"),
