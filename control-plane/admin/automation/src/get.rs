@@ -1,7 +1,7 @@
 //! Reads the specification and the manager of an object.
 
 use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, DraftSummary, definition::text, lookup, managers};
+use tidegate_control_admin_core::{AdminError, DraftSummary, definition::text, lookup, managers, masks};
 use tidegate_control_admin_portal::pages;
 use tidegate_control_admin_users::members::require_listable;
 use tidegate_control_rights::{GROUPS, Membership, Principal};
@@ -61,6 +61,10 @@ pub(crate) fn specification(
         if !pages::may_read(principal, environment, &api.value.id)? {
             take(&mut merged, "pages");
         }
+    }
+    let has_secrets = matches!(object, Object::Api(_) | Object::Asset(..));
+    if has_secrets && !masks::sees_secrets(principal, &object.target(environment))? {
+        masks::mask(named.kind.kind(), &mut merged);
     }
     Ok(Specification {
         id: object.id().to_owned(),

@@ -1,10 +1,26 @@
 //! Text diffs of documents.
 
 use serde_json::{Map, Value};
-use tidegate_model::document;
+use tidegate_model::{Kind, document};
+
+use crate::masks::masked_versions;
 
 /// Unchanged lines around each change of a text diff.
 const CONTEXT_LINES: usize = 3;
+
+/// Like [`unified_diff`], for documents that may have secrets. It only shows whether one has changed.
+pub fn masked_diff(kind: Kind, from: &Value, to: &Value, from_name: &str, to_name: &str) -> String {
+    if from == to {
+        return String::new();
+    }
+    let (from, to) = masked_versions(kind, from, to);
+    let diff = unified_diff(&from, &to, from_name, to_name);
+    if diff.is_empty() {
+        // Secrets have changed places with their list items.
+        return format!("--- {from_name}\n+++ {to_name}\n# only secrets differ\n");
+    }
+    diff
+}
 
 /// Returns a unified diff of two documents; empty if they are equal.
 pub fn unified_diff(from: &Value, to: &Value, from_name: &str, to_name: &str) -> String {

@@ -38,6 +38,7 @@ pub mod impact;
 pub mod leader_task;
 pub mod lookup;
 pub mod managers;
+pub mod masks;
 pub mod mint;
 pub mod paging;
 pub mod portal_settings;

@@ -1,8 +1,10 @@
 //! Keeps a reader from testing guesses of a secret. Encryption is deterministic, so a diff would confirm the right one.
 
 use serde_json::Value;
-use tidegate_model::{Notice, NoticeCode};
+use tidegate_model::{Kind, Notice, NoticeCode};
 use tidegate_sealing::is_sealed;
+
+use crate::masks::ignore_secrets;
 
 /// Whether the secrets that a document has in plain text are compared with the stored ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,11 +22,18 @@ impl SealedValues {
         written: &Value,
         stored: Option<&Value>,
     ) -> Option<Notice> {
-        (self == Self::Hidden && hide(sealed, Some(written), stored) > 0).then(|| {
-            let message = "secrets in plain text are not compared with the stored ones";
-            Notice::new(NoticeCode::SecretsNotCompared, "", message)
-        })
+        (self == Self::Hidden && hide(sealed, Some(written), stored) > 0).then(not_compared)
     }
+
+    /// Like [`Self::apply`], for the secrets that are stored in plain text.
+    pub fn apply_to_plain_text(self, kind: Kind, document: &mut Value, stored: Option<&Value>) -> Option<Notice> {
+        (self == Self::Hidden && ignore_secrets(kind, document, stored)).then(not_compared)
+    }
+}
+
+fn not_compared() -> Notice {
+    let message = "secrets in plain text are not compared with the stored ones";
+    Notice::new(NoticeCode::SecretsNotCompared, "", message)
 }
 
 /// Returns the number of replaced values.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 use tidegate_check::Checked;
 use tidegate_control_admin_core::{
-    AdminError, DraftSummary, PreparedWrite, definition::text, document_text::to_bytes,
+    AdminError, DraftSummary, PreparedWrite, definition::text, document_text::to_bytes, masks,
 };
 use tidegate_control_rights::{Principal, Target};
 use tidegate_model::{
@@ -40,6 +40,10 @@ pub fn check(
     started: bool,
     batch_claims: &[ListenerClaim],
 ) -> Result<Result<CheckedDraft, Vec<Violation>>, AdminError> {
+    let masks = masks::violations(&document);
+    if !masks.is_empty() {
+        return Ok(Err(masks));
+    }
     let api_id = text(&document, "id").unwrap_or_default();
     let mut closed = ClosedPlans::default();
     if let Some(stored) = query::api(groups.state, groups.environment, &ApiId::unchecked(api_id))? {

@@ -1,8 +1,8 @@
 //! The deployments of an API, and the differences between them.
 
 use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, diff::unified_diff, lookup};
-use tidegate_model::deployment::differences;
+use tidegate_control_admin_core::{AdminError, diff::unified_diff, lookup, masks::masked_versions};
+use tidegate_model::{Kind, deployment::differences};
 use tidegate_proto::admin::v1::{
     CompareApiRequest, CompareApiResponse, Difference, ListDeploymentsRequest,
     ListDeploymentsResponse,
@@ -42,6 +42,7 @@ pub(super) fn compare(
     let stored = lookup::api(state, environment, &request.api)?;
     let from = definition(state, environment, &stored.value, request.from)?;
     let to = definition(state, environment, &stored.value, request.to)?;
+    let (from, to) = masked_versions(Kind::Api, &from, &to);
     let json = |value: &Option<Value>| value.as_ref().map(Value::to_string).unwrap_or_default();
     let differences = differences(&from, &to)
         .into_iter()

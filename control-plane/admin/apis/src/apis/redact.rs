@@ -1,9 +1,10 @@
-//! Hides how an API is implemented from a caller who may only see how to call it.
+//! Hides the secrets of an API from a caller who may not edit it, and how it is implemented from one who may only see how to call it.
 
 use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, document_text, document_text::to_bytes};
+use tidegate_control_admin_core::{AdminError, document_text, document_text::to_bytes, masks};
 use tidegate_control_rights::{Principal, Target};
 use tidegate_model::{
+    Kind,
     access::{Action, Permission},
     deployed_part::is_management_field,
 };
@@ -36,43 +37,47 @@ const PLAN_FIELDS: &[&str] = &[
     "security",
 ];
 
-/// Removes endpoints, flows, properties and every other configuration from an API, unless the
-/// caller may read its gateway definition.
+/// Returns an API with as much of its document as the caller may see.
 pub(crate) fn redact(
     principal: &Principal<'_>,
     environment: &EnvironmentId,
     api: Api,
 ) -> Result<Api, AdminError> {
-    if principal.may(
-        &Target::api(environment, &ApiId::unchecked(&api.id)),
-        Permission::GatewayDefinition,
-        Action::Read,
-    )? {
+    let target = Target::api(environment, &ApiId::unchecked(&api.id));
+    let may_read = principal.may(&target, Permission::GatewayDefinition, Action::Read)?;
+    if may_read && masks::sees_secrets(principal, &target)? {
         return Ok(api);
     }
     let mut document: Value = serde_json::from_slice(&api.document).unwrap_or_default();
-    retain(&mut document, |field| {
-        INTERFACE_FIELDS.contains(&field)
-            || (is_management_field(field) && !["members", "pages", "metadata"].contains(&field))
-    });
-    for plan in items(&mut document, "plans") {
-        retain(plan, |field| PLAN_FIELDS.contains(&field));
-        if let Some(security) = plan.get_mut("security") {
-            retain(security, |field| field == "type");
-        }
-    }
-    for entrypoint in
-        items(&mut document, "listeners").flat_map(|listener| items(listener, "entrypoints"))
-    {
-        retain(entrypoint, |field| field == "type" || field == "qos");
+    if may_read {
+        masks::mask(Kind::Api, &mut document);
+    } else {
+        retain_interface(&mut document);
     }
     let document = to_bytes(&document)?;
     Ok(Api {
         document_text: document_text::of(&document),
         document,
-        feed: None,
+        feed: api.feed.filter(|_| may_read),
         ..api
     })
+}
+
+/// Removes endpoints, flows, properties and every other configuration.
+fn retain_interface(document: &mut Value) {
+    retain(document, |field| {
+        INTERFACE_FIELDS.contains(&field)
+            || (is_management_field(field) && !["members", "pages", "metadata"].contains(&field))
+    });
+    for plan in items(document, "plans") {
+        retain(plan, |field| PLAN_FIELDS.contains(&field));
+        if let Some(security) = plan.get_mut("security") {
+            retain(security, |field| field == "type");
+        }
+    }
+    for entrypoint in items(document, "listeners").flat_map(|listener| items(listener, "entrypoints")) {
+        retain(entrypoint, |field| field == "type" || field == "qos");
+    }
 }
 
 fn retain(object: &mut Value, keeps: impl Fn(&str) -> bool) {

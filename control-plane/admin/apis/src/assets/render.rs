@@ -6,7 +6,7 @@ use serde_json::Value;
 use tidegate_control_admin_core::{
     AdminError,
     asset_kinds::{proto_kind, stored_kind},
-    document_text,
+    document_text, masks,
     resource::{ResourceRef, ResourceType as _},
 };
 use tidegate_control_rights::Principal;
@@ -14,7 +14,7 @@ use tidegate_model::{AssetKind, access::Permission};
 use tidegate_proto::admin::v1::{Asset, Deployment, Feed};
 use tidegate_state::{AssetRecord, EnvironmentId, Resource, StateReader, key::Index, query};
 
-use super::{deploy, kind::Assets, stored::object};
+use super::{deploy, kind::Assets, rights::may_edit, stored::{document_of, object}};
 use crate::deployments;
 
 /// Maximum number of dependent APIs listed.
@@ -31,9 +31,16 @@ pub(super) fn asset(
     let visible = principal.visible_apis(environment, Permission::Definition)?;
     let mut used_by = users(state, environment, kind, &record.id)?;
     used_by.retain(|api| visible.contains(api));
+    let document = if may_edit(state, principal, environment, record) {
+        record.document.clone()
+    } else {
+        let mut document = document_of(record)?;
+        masks::mask(kind.kind(), &mut document);
+        document_text::to_bytes(&document)?
+    };
     Ok(Asset {
-        document: record.document.clone(),
-        document_text: document_text::of(&record.document),
+        document_text: document_text::of(&document),
+        document,
         used_by,
         feed: fetched(state, environment, kind.as_str(), &record.id)?,
         ..summary(state, environment, kind, stored)?

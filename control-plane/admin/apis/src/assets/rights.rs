@@ -1,5 +1,7 @@
 //! Who may change an asset: a caller with the permission of its kind in the environment, and a role in the asset itself.
 
+use std::collections::BTreeSet;
+
 use tidegate_control_admin_core::{
     AdminError,
     asset_kinds::asset_kind,
@@ -7,10 +9,10 @@ use tidegate_control_admin_core::{
     authorization::{Check, KindRules},
     environment_settings::EnvironmentSettings,
 };
-use tidegate_control_rights::{AccessError, Membership, Target};
+use tidegate_control_rights::{AccessError, Membership, Principal, Target};
 use tidegate_model::access::{Action, Permission};
 use tidegate_state::{
-    ApiId, AssetKind, AssetRecord, AssetSharing, Collection as _, EnvironmentId, Op, ReadError,
+    ApiId, AssetKind, AssetRecord, AssetSharing, Collection as _, EnvironmentId, Op, ReadError, StateReader,
     key::Index, query,
 };
 
@@ -29,6 +31,21 @@ impl KindRules for AssetRules {
             _ => check.require_admin(),
         }
     }
+}
+
+pub(super) fn may_edit(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &EnvironmentId,
+    asset: &AssetRecord,
+) -> bool {
+    let check = Check {
+        state,
+        principal,
+        ops: &[],
+        created: BTreeSet::new(),
+    };
+    change_asset(&check, environment, asset.kind(), &asset.id, Action::Update).is_ok()
 }
 
 fn put_asset(

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tidegate_control_admin_core::{
     AdminError, Call, Committed, PreparedWrite, Store, WriteCall,
     asset_kinds::{kind_of, stored_kind},
-    authorization, await_propagation, environment,
+    authorization, await_propagation, environment, masks,
     paging::Page,
     render::notice,
     resource,
@@ -14,6 +14,7 @@ use tidegate_control_admin_core::{
     traffic::Traffic,
 };
 use tidegate_control_distribution::edges::EdgeDirectory;
+use tidegate_control_rights::Principal;
 use tidegate_proto::admin::v1::{
     Asset, DeleteAssetRequest, DeleteAssetResponse, DeployAssetRequest, Deployment,
     ExportApiResponse, ExportAssetRequest, GetAssetRequest, ListAssetDeploymentsRequest,
@@ -23,7 +24,7 @@ use tidegate_proto::admin::v1::{
 use tidegate_state::{StateReader, op::WithdrawAsset, query};
 use tonic::{Request, Response, Status};
 
-use super::{deploy, kind::Assets, render};
+use super::{deploy, kind::Assets, render, rights::may_edit, stored::document_of};
 use crate::{
     client_address,
     deployments::{self, StrategyChoice},
@@ -196,8 +197,10 @@ impl asset_service_server::AssetService for AssetService {
             Assets(kind_of(body.kind())?),
             &body.asset,
         )?;
-        let work = move |state: &dyn StateReader| export(state, &asset_ref, &body);
-        Ok(Response::new(self.store.read(&call, work).await?))
+        let read = self.store.read_as(&call, move |state, principal, _revision| {
+            export(state, principal, &asset_ref, &body)
+        });
+        Ok(Response::new(read.await?))
     }
 
     async fn deploy_asset(
@@ -288,11 +291,12 @@ impl asset_service_server::AssetService for AssetService {
 
 fn export(
     state: &dyn StateReader,
+    principal: &Principal<'_>,
     asset_ref: &ResourceRef<Assets>,
     request: &ExportAssetRequest,
 ) -> Result<ExportApiResponse, AdminError> {
     let stored = asset_ref.find(state)?;
-    let earlier = match request.number {
+    let mut earlier = match request.number {
         0 => None,
         number => {
             let owner = stored_kind(asset_ref.kind.0).owner(&stored.value.id);
@@ -306,5 +310,10 @@ fn export(
             )?)
         }
     };
+    if !may_edit(state, principal, &asset_ref.environment, &stored.value) {
+        let mut document = earlier.map_or_else(|| document_of(&stored.value), Ok)?;
+        masks::mask(asset_ref.kind.kind(), &mut document);
+        earlier = Some(document);
+    }
     resource::export(asset_ref.kind, &stored.value, earlier, request.spelling())
 }

@@ -115,7 +115,7 @@ impl Batch<'_> {
                 "Member",
                 &extra.id(),
                 &format!("{} in {}", extra.member, extra.target),
-                b"null",
+                None,
             )?;
         }
         // `diff` is a dry run, and must show a member who was added by hand.

@@ -3,11 +3,11 @@
 use serde_json::Value;
 use tidegate_control_admin_apis::{apis, apis::CheckedDraft, deployments, isolation};
 use tidegate_control_admin_core::{
-    AdminError, diff::unified_diff, etag, lookup, mint, render, resource::DeployOutcome,
+    AdminError, diff::masked_diff, etag, lookup, mint, render, resource::DeployOutcome,
 };
 use tidegate_control_rights::Target;
 use tidegate_model::{
-    Notice, Violation,
+    Kind, Notice, Violation,
     access::{Action, Permission},
     deployed_part::deployed_part,
     document::ApiDocument,
@@ -39,9 +39,9 @@ impl DesiredApi {
                     with_state(before, was_started),
                     with_state(after, self.started),
                 );
-                unified_diff(&before, &after, "stored", source)
+                masked_diff(Kind::Api, &before, &after, "stored", source)
             }
-            (before, _) => unified_diff(before.unwrap_or(&Value::Null), after, "stored", source),
+            (before, _) => masked_diff(Kind::Api, before.unwrap_or(&Value::Null), after, "stored", source),
         }
     }
 }

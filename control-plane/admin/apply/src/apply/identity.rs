@@ -17,7 +17,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_rights::{AccessError, Target};
 use tidegate_model::{
-    ApiId, ErrorCode, Notice, NoticeCode, PlanId, Violation,
+    ApiId, ErrorCode, Kind, Notice, NoticeCode, PlanId, Violation,
     access::{Action, Permission},
     deployment::{Difference, differences},
     document::{ApiDocument, DocumentFormat, set_manager},
@@ -251,11 +251,9 @@ impl Batch<'_> {
         let written = self.parsed.is_read_only().then(|| document.clone());
         let sealed = properties::seal(&mut document, id, copied_from, key);
         if let Some(written) = written {
-            notices.extend(
-                self.parsed
-                    .sealed_values()
-                    .apply(&mut document, &written, before),
-            );
+            let secrets = self.parsed.sealed_values();
+            let hidden = secrets.apply(&mut document, &written, before);
+            notices.extend(hidden.or(secrets.apply_to_plain_text(Kind::Api, &mut document, before)));
         }
         Ok(sealed.map(|warnings| {
             notices.extend(warnings);

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use tidegate_control_admin_apis::{assets, deployments::historic_document};
 use tidegate_control_admin_core::{
-    AdminError, asset_kinds::stored_kind, diff::unified_diff, lookup,
+    AdminError, asset_kinds::{asset_kind, stored_kind}, diff::masked_diff, lookup,
 };
-use tidegate_model::{deployed_part::deployed_part, document::SourceDocument};
+use tidegate_model::{Kind, deployed_part::deployed_part, document::SourceDocument};
 use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};
 use tidegate_state::{
     ApiId, AssetKind, Collection as _, EnvironmentId, Op, RolloutSubject, StateReader, query,
@@ -17,6 +17,7 @@ use super::{api::with_state, batch::Batch};
 
 /// An API or asset, reduced to the part that is deployed.
 struct Versions {
+    kind: Kind,
     draft: Value,
     /// By deployment number: none if it is not deployed, and two during a rollout.
     running: BTreeMap<u64, Value>,
@@ -96,6 +97,7 @@ impl Versions {
             .flatten()
             .map(|object| (object.deployment_number, object.definition));
         Ok(Some(Self {
+            kind: Kind::Api,
             draft: part(AssetKind::Unspecified, &stored.value.document)?,
             running: running.collect(),
             is_started: stored.value.started,
@@ -128,6 +130,7 @@ impl Versions {
             }
         }
         Ok(Some(Self {
+            kind: asset_kind(kind),
             draft: part(kind, &stored.document)?,
             running,
             is_started: stored.is_deployed,
@@ -160,7 +163,8 @@ impl Versions {
             .iter()
             .map(|(number, running)| {
                 let running = with_state(running, self.is_started);
-                unified_diff(
+                masked_diff(
+                    self.kind,
                     &running,
                     &desired,
                     &format!("deployment {number}"),
@@ -169,7 +173,8 @@ impl Versions {
             })
             .collect();
         if diffs.is_empty() && should_run {
-            diffs.push(unified_diff(
+            diffs.push(masked_diff(
+                self.kind,
                 &Value::Null,
                 &desired,
                 "not deployed",

@@ -8,7 +8,7 @@ use serde_json::Value;
 use tidegate_control_admin_apis::assets::Assets;
 use tidegate_control_admin_core::{
     AdminError, PreparedWrite, bounded,
-    diff::unified_diff,
+    diff::masked_diff,
     paging,
     render::notice as render_notice,
     resource,
@@ -16,7 +16,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_rights::Target;
 use tidegate_model::{
-    AssetKind, ErrorCode, Notice, NoticeCode,
+    AssetKind, ErrorCode, Kind, Notice, NoticeCode,
     access::{Action, Permission},
     document::{SourceDocument, managed_by},
 };
@@ -96,7 +96,7 @@ impl Batch<'_> {
         self.reject_subscribed(&pruned)?;
         for api in pruned {
             let ApiRecord { id, name, .. } = &api.value;
-            self.record_deletion("Api", id, name, &api.value.document)?;
+            self.record_deletion("Api", id, name, Some((Kind::Api, &api.value.document)))?;
             let write = &mut self.write;
             write.require_revision(ResourceKind::Api, environment, id, api.revision);
             // Plans can only be removed without open subscriptions, so a concurrent subscription is
@@ -182,7 +182,7 @@ impl Batch<'_> {
     ) -> Result<PreparedWrite, AdminError> {
         let record = &stored.value;
         let document = kind.document(record).cloned().unwrap_or_default();
-        self.record_deletion(kind.manifest_kind(), record.id(), record.name(), &document)?;
+        self.record_deletion(kind.manifest_kind(), record.id(), record.name(), Some((kind.kind(), &document)))?;
         let mut write = PreparedWrite::default();
         resource::delete(state, &mut write, &self.parsed.environment, kind, stored)?;
         Ok(write)
@@ -270,7 +270,7 @@ impl Batch<'_> {
         kind: &str,
         id: &str,
         name: &str,
-        document: &[u8],
+        document: Option<(Kind, &Bytes)>,
     ) -> Result<(), AdminError> {
         let allowed = self.parsed.prunable.as_deref().unwrap_or_default();
         if !allowed.is_empty() && !allowed.contains(&format!("{kind}/{id}")) {
@@ -278,10 +278,10 @@ impl Batch<'_> {
                 format!("{kind} {name:?} would be deleted as well, which was not asked for");
             return Err(AdminError::precondition(ErrorCode::PruneChanged, message));
         }
-        let diff = if self.parsed.dry_run {
+        let diff = if let Some((marks, document)) = document.filter(|_| self.parsed.dry_run) {
             let document: Value = serde_json::from_slice(document)
                 .map_err(|error| AdminError::Internal(format!("draft of {kind} {id}: {error}")))?;
-            unified_diff(&document, &Value::Null, "stored", "nothing")
+            masked_diff(marks, &document, &Value::Null, "stored", "nothing")
         } else {
             String::new()
         };

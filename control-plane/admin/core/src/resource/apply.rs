@@ -9,7 +9,7 @@ use super::{
     require_revision,
 };
 use crate::{
-    AdminError, PreparedWrite, authorization::require_readable, diff::unified_diff,
+    AdminError, PreparedWrite, authorization::require_readable, diff::masked_diff,
     error::EditConflict, render::notice as render_notice,
 };
 
@@ -72,7 +72,7 @@ pub fn apply<K: Declarative>(
     };
     let diff = match &prepared.canonical {
         Some(after) if request.is_dry_run => {
-            unified_diff(&before.unwrap_or_default(), after, "stored", header.name)
+            masked_diff(kind.kind(), &before.unwrap_or_default(), after, "stored", header.name)
         }
         _ => String::new(),
     };
