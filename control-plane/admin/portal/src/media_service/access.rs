@@ -82,7 +82,7 @@ pub(super) enum Reach {
     Public,
 }
 
-/// Returns how a visitor may have a file; `None` if they can see nothing that uses it.
+/// Returns how a visitor may have a file; `None` unless they may edit it, or see something that uses it.
 pub(super) fn reach(visitor: Visitor<'_>, media: &Media) -> Result<Option<Reach>, AdminError> {
     let Visitor {
         state,
@@ -90,8 +90,10 @@ pub(super) fn reach(visitor: Visitor<'_>, media: &Media) -> Result<Option<Reach>
         principal,
     } = visitor;
     let users = media::users(state, environment, media)?;
-    // Nothing restricts an unused file yet, but a page may soon.
-    let mut is_seen = users.is_empty();
+    let mut is_seen = match principal {
+        Some(principal) => pages::may_edit(principal, &media.target(environment))?,
+        None => false,
+    };
     for (kind, id) in users {
         // Every visitor sees the portal's logo and the categories.
         if kind != Kind::Page
@@ -106,8 +108,7 @@ pub(super) fn reach(visitor: Visitor<'_>, media: &Media) -> Result<Option<Reach>
             return Ok(Some(Reach::Public));
         }
         if let Some(principal) = principal.filter(|_| !is_seen) {
-            is_seen = pages::may_edit(principal, &media.target(environment))?
-                || pages::may_read_page(state, principal, environment, &id)? == Some(true)
+            is_seen = pages::may_read_page(state, principal, environment, &id)? == Some(true)
                 || catalogue::shows_page(visitor, &id)?;
         }
     }
