@@ -96,6 +96,18 @@ fn whoami_uses_saved_login() -> anyhow::Result<()> {
     let mode =
         std::os::unix::fs::PermissionsExt::mode(&std::fs::metadata(remembered)?.permissions());
     assert_eq!(mode & 0o777, 0o600);
+
+    // As if `tidegate dev` ran in its default directory.
+    let dev = home.path().join("tidegate/dev");
+    std::fs::create_dir_all(&dev)?;
+    std::fs::copy(&endpoints, dev.join("endpoints.json"))?;
+    let ambiguous = run(&["app", "create", "shop"])?;
+    assert!(String::from_utf8_lossy(&ambiguous.stderr).contains("--context dev"), "{ambiguous:?}");
+    assert!(run(&["get", "apis"])?.status.success());
+    for context in ["dev", "default"] {
+        let created = run(&["--context", context, "app", "create", context])?;
+        assert!(created.status.success(), "{created:?}");
+    }
     Ok(())
 }
 

@@ -6,6 +6,7 @@ mod audit;
 mod git;
 mod inheritance;
 mod publishers;
+mod readers;
 mod reviews;
 
 use serde_json::{Value, json};

@@ -105,6 +105,26 @@ fn a_breaking_v2_manifest_needs_consent_even_as_a_draft() {
 }
 
 #[test]
+fn another_format_needs_consent_only_to_open_access() {
+    for (mut document, opens) in [
+        (orders("/orders", "key-less", "published"), true),
+        (orders("/moved", "api-key", "published"), false),
+    ] {
+        document["apiVersion"] = json!("tidegate/v1");
+        let request = ApplyRequest {
+            rejects_opening: true,
+            ..ApplyRequest::default()
+        };
+        let applied = subscribed().apply("ada", &[document], request);
+        if opens {
+            assert_rejected(applied, FLAG);
+        } else {
+            assert_eq!(breaking(applied), ["route-vanishes"]);
+        }
+    }
+}
+
+#[test]
 fn a_new_host_breaks_no_api_without_a_host() {
     let at = |name: &str, path: &str| {
         let mut document = orders(path, "key-less", "published");

@@ -4,6 +4,7 @@ mod apply;
 mod certificates;
 mod cluster;
 mod data_migration;
+mod declared_members;
 mod dictionaries;
 mod exclusions;
 mod feature_levels;

@@ -1,0 +1,63 @@
+//! A membership ends when the document that has granted it no longer lists it.
+
+use serde_json::{Value, json};
+use tidegate_control_rights::{Membership, Target};
+use tidegate_state::ApiId;
+
+use super::cluster::{ADMIN, Cluster, ENV, api, members, with};
+
+fn shop() -> Value {
+    api("shop", "/shop")
+}
+
+fn owned_by_bob() -> Value {
+    let listed = json!([{"sourceId": "bob", "role": "OWNER"}]);
+    with(with(shop(), "spec.members", listed), "spec.groups", json!(["team-a"]))
+}
+
+fn names(cluster: &Cluster) -> Vec<String> {
+    let target = Target::api(ENV, &ApiId::unchecked("shop"));
+    let all = Membership::all_in(&cluster.state, &target).unwrap();
+    let mut names: Vec<_> = all.iter().map(|held| held.member.name().to_owned()).collect();
+    names.sort();
+    names
+}
+
+#[test]
+fn a_deleted_entry_ends_the_membership() {
+    let listing = |entries| members("api/shop", entries);
+    let emptied = with(with(shop(), "spec.members", json!([])), "spec.groups", json!([]));
+    for (first, second) in [
+        (listing(json!([{"user": "bob", "roles": ["OWNER"]}, {"group": "team-a"}])), listing(json!([]))),
+        (owned_by_bob(), emptied),
+        (owned_by_bob(), shop()),
+    ] {
+        let mut cluster = Cluster::new();
+        cluster.draft("ada", &[shop()]).unwrap();
+        cluster.draft("ada", &[first]).unwrap();
+        assert_eq!(names(&cluster), ["ada", "bob", "team-a"]);
+        cluster.draft("ada", &[second]).unwrap();
+        assert_eq!(names(&cluster), ["ada"]);
+    }
+}
+
+#[test]
+fn a_replaced_primary_owner_keeps_no_role() {
+    let owner = |user| members("api/shop", json!([{"user": user, "roles": ["PRIMARY_OWNER"]}]));
+    let mut cluster = Cluster::new();
+    cluster.draft("ada", &[shop()]).unwrap();
+    // The first only lists what is stored already.
+    for user in ["ada", "bob"] {
+        cluster.draft(ADMIN, &[owner(user)]).unwrap();
+        assert_eq!(names(&cluster), [user]);
+    }
+}
+
+#[test]
+fn a_document_leaves_what_another_has_granted() {
+    let other_team = members("api/shop", json!([{"user": "bob"}]));
+    let mut cluster = Cluster::new();
+    cluster.draft("ada", &[shop(), with(other_team, "metadata.name", "other")]).unwrap();
+    cluster.draft("ada", &[shop(), members("api/shop", json!([]))]).unwrap();
+    assert_eq!(names(&cluster), ["ada", "bob"]);
+}
