@@ -32,7 +32,7 @@ pub use program::SecretUse;
 pub use requirements::{EvalCost, Requirements};
 pub use scope::{Key, Lookup, ParsedBody, SECRETS, Scope, Segment, TimeAndRandom};
 pub use template::{
-    Condition, ConditionEffect, EntryReads, EvaluatedPart, Piece, TargetUse, Template,
+    Condition, ConditionEffect, EntryReads, Escaping, EvaluatedPart, Piece, TargetUse, Template,
     UnguardedValues,
 };
 pub use tidegate_xpath::TreeCache;

@@ -2,6 +2,7 @@
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Map, Value};
+use tidegate_json::{RoundedNumbers, quote_rounded};
 use tidegate_model::api::{McpTool, PathPart};
 
 /// All but the unreserved characters of RFC 3986.
@@ -45,9 +46,9 @@ pub struct HttpCall {
 }
 
 impl HttpCall {
-    pub(crate) fn new(tool: &McpTool, arguments: &str) -> Result<Self, ArgumentError> {
-        let arguments: Map<String, Value> =
-            serde_json::from_str(arguments).map_err(|_other| ArgumentError::NoObject)?;
+    pub(crate) fn new(tool: &McpTool, text: &str) -> Result<Self, ArgumentError> {
+        // Only a JSON body tells a number from its text.
+        let arguments = parse(&quote_rounded(text.as_bytes()))?;
         check_required(tool, &arguments)?;
         let given = |name: &str| {
             arguments
@@ -94,7 +95,10 @@ impl HttpCall {
         let takes_body = !matches!(tool.method.as_str(), "GET" | "HEAD");
         let body = given(McpTool::BODY)
             .filter(|_| takes_body)
-            .map(|(_, value)| body(&tool.content_type, value))
+            .map(|(_, value)| match RoundedNumbers::of(text.as_bytes()) {
+                Some(rounded) if tool.content_type.contains("json") => exact_body(&rounded),
+                _ => body(&tool.content_type, value),
+            })
             .transpose()?;
         headers.extend(
             body.as_ref()
@@ -107,6 +111,18 @@ impl HttpCall {
             body: body.unwrap_or_default(),
         })
     }
+}
+
+fn parse(arguments: &[u8]) -> Result<Map<String, Value>, ArgumentError> {
+    serde_json::from_slice(arguments).map_err(|_other| ArgumentError::NoObject)
+}
+
+/// Returns the JSON body among arguments that have numbers which a float would round.
+fn exact_body(arguments: &RoundedNumbers<'_>) -> Result<String, ArgumentError> {
+    let substituted = parse(&arguments.substituted())?;
+    let body = substituted.get(McpTool::BODY).unwrap_or(&Value::Null);
+    let restored = arguments.restored(body.to_string().as_bytes());
+    Ok(String::from_utf8_lossy(&restored).into_owned())
 }
 
 fn check_required(tool: &McpTool, arguments: &Map<String, Value>) -> Result<(), ArgumentError> {

@@ -3,11 +3,13 @@
 //! A field states it with `#[schemars(extend("x-applies" = …))]`, in one of these forms of [`Applies`]:
 //!
 //! - `{"with": "PATH", "values": […]}` or `{"unless": "PATH", "values": […]}`, where `values` can be left out;
+//! - `{"with": "NAME", "expression": true}`, for a field that needs an expression in the text beside it;
 //! - `{"never": true}`.
 //!
 //! Its default is not reported. That is `false`, unless the mark or the schema has a `default`.
 
 use serde_json::Value;
+use tidegate_expression::Template;
 use tidegate_model::{
     Notice,
     lenient::{Items, Lenient as _},
@@ -25,6 +27,7 @@ lenient_structs! {
         unless: Option<&'a str> = "unless",
         values: Items<'a, Option<&'a str>> = "values",
         default: &'a Value = "default",
+        expression: Option<bool> = "expression",
     }
 }
 
@@ -42,6 +45,13 @@ pub fn has_effect(field: &Value, setting: &Setting<'_>) -> bool {
         return true;
     };
     condition(mark, &values(mark)).holds(setting)
+        && (mark.expression != Some(true) || has_expression(setting, mark.with))
+}
+
+fn has_expression(setting: &Setting<'_>, sibling: Option<&str>) -> bool {
+    let sibling = setting.parent.zip(sibling);
+    let text = sibling.and_then(|(parent, name)| parent.value.get(name)?.as_str());
+    text.is_some_and(|text| Template::compile(text).is_ok_and(|template| !template.is_literal()))
 }
 
 /// Returns the notice for a setting with the schema `field`, if it is set and does not apply.

@@ -25,5 +25,5 @@ pub(crate) mod tests;
 pub(crate) use absence::is_missing;
 pub(crate) use compiled::Program;
 pub(crate) use evaluate::Evaluator;
-pub(crate) use operands::{Operand, Origin};
+pub(crate) use operands::{Operand, Origin, Production};
 pub use secrets::SecretUse;

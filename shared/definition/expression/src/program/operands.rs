@@ -28,10 +28,22 @@ pub(crate) enum Origin {
     Claim,
 }
 
+/// How a text was made, which decides whether a document escapes it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Production {
+    /// It is written in the template.
+    Literal,
+    /// `#xmlEscape` has returned it.
+    XmlEscaped,
+    /// Any other expression has.
+    Computed,
+}
+
 /// One of the joined texts.
 pub(crate) struct Operand {
     pub(crate) text: Text,
     pub(crate) origin: Origin,
+    pub(crate) production: Production,
 }
 
 impl Evaluator<'_> {
@@ -96,6 +108,11 @@ impl Evaluator<'_> {
         out.push(Operand {
             text: value.to_text().unwrap_or(Text::constant("null")),
             origin: origin(node),
+            production: match node.kind {
+                Kind::Constant(_) => Production::Literal,
+                Kind::XmlEscape(_) => Production::XmlEscaped,
+                _ => Production::Computed,
+            },
         });
         Ok(value)
     }

@@ -2,11 +2,14 @@
 
 use std::borrow::Cow;
 
-use super::{split, url};
+use super::{
+    document::{self, Escaping},
+    split, url,
+};
 use crate::{
     error::{CompileError, EvalError, EvalErrorKind},
     limits::{SOURCE_BYTES_MAX, TEXT_BYTES_MAX},
-    program::{Evaluator, Operand, Origin, Program, SecretUse, is_missing},
+    program::{Evaluator, Operand, Origin, Production, Program, SecretUse, is_missing},
     requirements::Requirements,
     scope::Scope,
     value::{Text, Value},
@@ -207,20 +210,50 @@ impl Template {
     /// # Errors
     /// As [`Template::evaluate`], and if such a value would leave the host name, or has a dot segment.
     pub fn evaluate_url(&self, scope: &dyn Scope) -> Result<Option<Cow<'_, str>>, EvalError> {
-        let (mut evaluator, mut operands) = (Evaluator::new(scope), Vec::new());
+        if let Some(text) = self.as_literal() {
+            return Ok(Some(Cow::Borrowed(text)));
+        }
+        let url = self.operands(scope)?.map(|operands| url::join(&operands));
+        let url = url.transpose().map_err(|kind| EvalError { position: 0, kind })?;
+        Ok(url.map(Cow::Owned))
+    }
+
+    /// Evaluates a document, in which no computed value can change the structure that the literals give it.
+    /// Returns `None` for null.
+    ///
+    /// # Errors
+    /// As [`Template::evaluate`].
+    pub fn evaluate_document(
+        &self,
+        scope: &dyn Scope,
+        escaping: Escaping,
+    ) -> Result<Option<Cow<'_, str>>, EvalError> {
+        if escaping == Escaping::None || self.is_literal() {
+            return self.evaluate_text(scope);
+        }
+        let operands = self.operands(scope)?;
+        Ok(operands.map(|operands| Cow::Owned(document::join(&operands, escaping))))
+    }
+
+    /// Returns the texts that make up the result, without the empty ones; `None` for null.
+    fn operands(&self, scope: &dyn Scope) -> Result<Option<Vec<Operand>>, EvalError> {
+        let mut evaluator = Evaluator::new(scope);
+        let mut operands = Vec::new();
         let error = |kind| EvalError { position: 0, kind };
+        let literal = |text: &Text| Operand {
+            text: text.clone(),
+            origin: Origin::Definition,
+            production: Production::Literal,
+        };
         match &self.parts {
-            Parts::Literal(text) => return Ok(Some(Cow::Borrowed(text))),
+            Parts::Literal(text) => operands.push(literal(text)),
             Parts::Whole(program) => evaluator.operands(program, &mut operands)?,
             Parts::Mixed(parts) => {
                 let mut length = 0;
                 for part in parts {
                     let start = operands.len();
                     match part {
-                        Part::Literal(text) => operands.push(Operand {
-                            text: text.clone(),
-                            origin: Origin::Definition,
-                        }),
+                        Part::Literal(text) => operands.push(literal(text)),
                         Part::Expression(program) => evaluator.operands(program, &mut operands)?,
                     }
                     length += operands[start..]
@@ -237,7 +270,7 @@ impl Template {
             return Ok(None);
         }
         operands.retain(|operand| !operand.text.is_empty());
-        Ok(Some(url::join(&operands).map_err(error)?.into()))
+        Ok(Some(operands))
     }
 
     /// Evaluates each literal part and each expression when the iterator reaches it. Values keep their types, and the caller

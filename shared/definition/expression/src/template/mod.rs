@@ -5,6 +5,7 @@
 
 mod compiled;
 mod condition;
+mod document;
 mod entries;
 mod split;
 #[cfg(test)]
@@ -14,5 +15,6 @@ mod url;
 
 pub use compiled::{EvaluatedPart, Piece, Template};
 pub use condition::{Condition, ConditionEffect, TargetUse};
+pub use document::Escaping;
 pub use entries::EntryReads;
 pub use unguarded::UnguardedValues;

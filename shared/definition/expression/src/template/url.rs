@@ -124,7 +124,7 @@ fn is_dot_segment(segment: &str) -> bool {
         .any(|dots| name.eq_ignore_ascii_case(dots))
 }
 
-fn push_encoded(url: &mut String, text: &str, encoded: &str) {
+pub(super) fn push_encoded(url: &mut String, text: &str, encoded: &str) {
     for character in text.chars() {
         if encoded.contains(character) {
             url.push_str(&format!("%{:02X}", u32::from(character)));

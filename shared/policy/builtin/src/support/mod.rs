@@ -4,6 +4,7 @@ pub(crate) mod avro;
 pub(crate) mod caller_value;
 pub(crate) mod environment;
 pub(crate) mod environment_step;
+pub(crate) mod escaping;
 pub(crate) mod failures;
 pub(crate) mod freemarker;
 pub(crate) mod half;

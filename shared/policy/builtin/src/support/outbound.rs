@@ -8,7 +8,10 @@ use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use tidegate_expression::{Requirements, Scope, Template};
 use tidegate_policy::{CallOptions, ConfigError, OutboundCall};
 
-use crate::support::header::{CompiledHeader, HeaderConfig, compile_headers};
+use crate::support::{
+    escaping,
+    header::{CompiledHeader, HeaderConfig, compile_headers},
+};
 
 /// A call ready to be made.
 #[derive(Debug)]
@@ -17,6 +20,7 @@ pub(crate) struct CompiledCall {
     url: Template,
     headers: Box<[CompiledHeader]>,
     body: Option<Template>,
+    escape_values: Option<bool>,
     options: Arc<CallOptions>,
 }
 
@@ -27,6 +31,7 @@ pub(crate) struct CallConfig<'c> {
     pub(crate) url: &'c str,
     pub(crate) headers: &'c [HeaderConfig],
     pub(crate) body: Option<&'c str>,
+    pub(crate) escape_values: Option<bool>,
     pub(crate) options: CallOptions,
 }
 
@@ -58,6 +63,7 @@ impl CompiledCall {
             url,
             headers,
             body,
+            escape_values: config.escape_values,
             options: Arc::new(config.options),
         };
         Ok((call, needs))
@@ -81,7 +87,7 @@ impl CompiledCall {
             None => Bytes::new(),
             Some(body) => {
                 let text = body
-                    .evaluate_text(scope)
+                    .evaluate_document(scope, escaping::for_headers(self.escape_values, &headers))
                     .map_err(|error| format!("body: {error}"))?;
                 Bytes::from(text.unwrap_or_default().into_owned())
             }

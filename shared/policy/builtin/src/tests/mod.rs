@@ -1,5 +1,6 @@
 //! Tests that cover all policies.
 
+mod body_guards;
 mod caller_values;
 mod definitions;
 mod environments;

@@ -17,6 +17,15 @@ pub(crate) fn threat_rejection(key: &'static str, cause: impl Display) -> Outcom
     )
 }
 
+/// Fails with 415 for a body that a step cannot read as `format`.
+pub(crate) fn unsupported_media_type(format: &str) -> Outcome {
+    Outcome::fail(
+        Failure::new(StatusCode::UNSUPPORTED_MEDIA_TYPE)
+            .with_message(format!("The Content-Type must be that of {format}"))
+            .with_cause("the step cannot read this type; see its rejectOtherTypes"),
+    )
+}
+
 /// A limit of a configuration: null and numbers below zero mean none.
 pub(crate) fn limit(configured: Option<i64>) -> usize {
     configured
@@ -40,13 +49,25 @@ pub(crate) fn media_types(headers: &HeaderMap) -> impl Iterator<Item = String> {
 
 /// Whether a request names no media type, and its body begins with one of `first_bytes`. Many endpoints then guess the format.
 pub(crate) fn is_untyped(request: &ExchangeRequest, first_bytes: &[u8]) -> bool {
+    media_types(&request.headers).next().is_none() && begins_with(request, first_bytes)
+}
+
+/// Whether a request's media type ends with `suffix`, and its body begins with one of `first_bytes`.
+///
+/// JSON cannot be read as XML, nor XML as JSON, so an API can have a step for each of them.
+pub(crate) fn is_document(request: &ExchangeRequest, suffix: &str, first_bytes: &[u8]) -> bool {
+    let mut types = media_types(&request.headers).peekable();
+    types.peek().is_some()
+        && types.all(|kind| kind.ends_with(suffix))
+        && begins_with(request, first_bytes)
+}
+
+fn begins_with(request: &ExchangeRequest, first_bytes: &[u8]) -> bool {
     let body = request.content.bytes().map_or(&[][..], |body| &body[..]);
     let body = body.trim_prefix(b"\xef\xbb\xbf");
-    media_types(&request.headers).next().is_none()
-        && body
-            .trim_ascii_start()
-            .first()
-            .is_some_and(|first| first_bytes.contains(first))
+    body.trim_ascii_start()
+        .first()
+        .is_some_and(|first| first_bytes.contains(first))
 }
 
 /// The type of a `Content-Type`, without parameters.

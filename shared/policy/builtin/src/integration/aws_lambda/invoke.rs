@@ -6,7 +6,7 @@ use bytes::Bytes;
 use http::{
     HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri, header::CONTENT_TYPE,
 };
-use tidegate_expression::{Requirements, Template, Text};
+use tidegate_expression::{Escaping, Requirements, Template, Text};
 use tidegate_policy::{
     CallError, CallOptions, CostEstimate, Exchange, Failure, Invoker, MockResponse, OutboundCall,
     Outcome, Progress, Services,
@@ -45,6 +45,7 @@ pub(super) struct Lambda {
     pub(super) invocation: &'static str,
     pub(super) log: &'static str,
     pub(super) payload: Option<Template>,
+    pub(super) escaping: Escaping,
     pub(super) variables: Variables,
     pub(super) variable_needs: Requirements,
     pub(super) sends_to_client: bool,
@@ -78,18 +79,18 @@ impl EitherHalf for Lambda {
 impl Lambda {
     /// Makes the signed call (Lambda API, `Invoke`).
     fn call(&self, exchange: &Exchange, now_ms: u64) -> Result<OutboundCall, String> {
-        let text = |template: &Template, name: &str| {
-            let text = template.evaluate_text(exchange);
+        let text = |template: &Template, name: &str, escaping: Escaping| {
+            let text = template.evaluate_document(exchange, escaping);
             let text = text.map_err(|error| format!("{name}: {error}"))?;
             Ok::<_, String>(text.unwrap_or_default().into_owned())
         };
         let payload = match &self.payload {
             None => Bytes::new(),
-            Some(payload) => Bytes::from(text(payload, "payload")?),
+            Some(payload) => Bytes::from(text(payload, "payload", self.escaping)?),
         };
         let mut request = Request::new(payload);
         *request.method_mut() = Method::POST;
-        *request.uri_mut() = self.uri(&text(&self.function, "function")?)?;
+        *request.uri_mut() = self.uri(&text(&self.function, "function", Escaping::None)?)?;
         let headers = request.headers_mut();
         headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
         headers.insert(INVOCATION_TYPE, HeaderValue::from_static(self.invocation));

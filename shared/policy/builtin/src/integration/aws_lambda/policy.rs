@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tidegate_expression::Requirements;
+use tidegate_expression::{Escaping, Requirements};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallOptions, CallerUse, Check, CompileContext, Compiled, ConfigError,
     Declaration, Phase, PolicyKind, Protection,
@@ -13,7 +13,7 @@ use super::{
     invoke::{Lambda, invalid_response},
 };
 use crate::support::{
-    environment_step::per_environment, half::on_either_half, outbound::absolute,
+    environment_step::per_environment, escaping, half::on_either_half, outbound::absolute,
     variables::Variables,
 };
 
@@ -95,6 +95,7 @@ impl AwsLambda {
                 LogType::Tail => "Tail",
             },
             payload,
+            escaping: escaping::configured(config.escape_values, Escaping::Json),
             variables,
             variable_needs,
             sends_to_client: config.send_to_consumer,

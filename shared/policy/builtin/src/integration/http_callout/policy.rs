@@ -49,6 +49,7 @@ impl PolicyKind for HttpCallout {
             url: &config.url,
             headers: &config.headers,
             body: config.body.as_deref(),
+            escape_values: config.escape_values,
             options: CallOptions {
                 use_system_proxy: config.use_system_proxy,
                 ..CallOptions::default()

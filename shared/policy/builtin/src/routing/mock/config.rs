@@ -33,4 +33,8 @@ pub struct MockConfig {
     /// Body of the response, with expressions.
     #[schemars(extend("x-access-neutral" = true))]
     pub content: Option<String>,
+    /// Whether the values of expressions in `content` are escaped for JSON, XML or a form.
+    #[schemars(extend("x-v2-default" = true, "x-since" = 9, "x-access-neutral" = true))]
+    #[schemars(extend("x-applies" = {"with": "content", "expression": true}))]
+    pub escape_values: Option<bool>,
 }

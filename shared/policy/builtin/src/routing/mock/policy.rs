@@ -12,7 +12,10 @@ use tidegate_policy::{
 };
 
 use super::config::MockConfig;
-use crate::support::header::{CompiledHeader, compile_headers};
+use crate::support::{
+    escaping,
+    header::{CompiledHeader, compile_headers},
+};
 
 /// The `mock` policy.
 #[derive(Debug)]
@@ -45,6 +48,7 @@ impl PolicyKind for Mock {
             status: config.status.0,
             headers,
             content,
+            escape_values: config.escape_values,
             needs,
         }));
         Ok(Compiled::inline(step, needs.without_cost()))
@@ -66,6 +70,7 @@ struct MockResponder {
     status: StatusCode,
     headers: Box<[CompiledHeader]>,
     content: Content,
+    escape_values: Option<bool>,
     needs: Requirements,
 }
 
@@ -117,8 +122,9 @@ impl MockResponder {
                 content_type,
             } => (bytes.clone(), content_type.clone()),
             Content::Computed(template) => {
+                let escaping = escaping::for_headers(self.escape_values, &headers);
                 let text = template
-                    .evaluate_text(exchange)
+                    .evaluate_document(exchange, escaping)
                     .map_err(|error| format!("content: {error}"))?
                     .ok_or("content: the expression is null")?;
                 let guessed = content_type(&text);

@@ -9,6 +9,7 @@ use http::{HeaderValue, StatusCode};
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 use tidegate_expression::Text;
+use tidegate_json::quote_rounded;
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, BoxFuture, CallerUse, Check, CompileContext, Compiled,
     ConfigError, CostEstimate, Declaration, Exchange, Failure, Interceptor, Invocation, Outcome,
@@ -193,7 +194,7 @@ impl Call {
         let input = match query {
             Some(query) => query,
             None if body.is_empty() => json!({}),
-            None => serde_json::from_slice(body.trim_prefix(b"\xEF\xBB\xBF"))
+            None => serde_json::from_slice(&quote_rounded(body.trim_prefix(b"\xEF\xBB\xBF")))
                 .map_err(|error| format!("body: not JSON: {error}"))?,
         };
         let envelope = self.wsdl.encode(self.operation(), input);

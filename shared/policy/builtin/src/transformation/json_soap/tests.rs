@@ -70,3 +70,17 @@ fn rejects_a_broken_document_and_an_unknown_port() {
     configuration["endpoints"] = json!({"Shop/Other": "group"});
     assert_eq!(compile_error(NAME, &configuration).path, "endpoints");
 }
+
+#[test]
+fn a_long_number_keeps_its_digits() {
+    let mut exchange = exchange();
+    let target = PathAndQuery::from_static("/shop/Shop/addItems");
+    exchange.request = ExchangeRequest::new(Method::POST, target, Arc::from("/shop/"));
+    let body = r#"{"page": 12345678901234567890123}"#;
+    exchange.request.content.set(body.into());
+    let configuration = example("json-soap").to_string().replace("getItems", "addItems");
+    let configuration = serde_json::from_str(&configuration).unwrap();
+    assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
+    let envelope = String::from_utf8_lossy(exchange.request.content.bytes().unwrap());
+    assert!(envelope.contains(">12345678901234567890123<"), "{envelope}");
+}

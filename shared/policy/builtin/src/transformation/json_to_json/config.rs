@@ -14,4 +14,13 @@ pub struct JsonToJsonConfig {
     #[serde(default)]
     #[schemars(extend("default" = true))]
     pub override_content_type: Option<bool>,
+    /// Whether the values of expressions in `specification` are escaped for JSON.
+    #[serde(default)]
+    #[schemars(extend("x-v2-default" = true, "x-since" = 9))]
+    #[schemars(extend("x-applies" = {"with": "specification", "expression": true}))]
+    pub escape_values: Option<bool>,
+    /// Whether a request body whose `Content-Type` is not JSON is rejected. Otherwise it passes unchanged.
+    #[serde(default)]
+    #[schemars(extend("x-safe-default" = true, "x-since" = 9))]
+    pub reject_other_types: Option<bool>,
 }

@@ -3,7 +3,7 @@
 use std::{borrow::Cow, sync::Arc};
 
 use http::{HeaderValue, StatusCode};
-use tidegate_expression::Template;
+use tidegate_expression::{Escaping, Template};
 use tidegate_jolt::{TransformError, Transformation, limits::WORK_MAX};
 use tidegate_json::{Document, LazyDocument, RoundedNumbers};
 use tidegate_policy::{
@@ -12,8 +12,10 @@ use tidegate_policy::{
 };
 
 use super::config::JsonToJsonConfig;
+use crate::support::escaping;
 use crate::support::failures::offload_failure;
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
+use crate::validation::threat::{media_types, unsupported_media_type};
 
 /// Error key for an invalid specification or body. The reference engine documents another key but
 /// sends this one.
@@ -53,11 +55,15 @@ impl PolicyKind for JsonToJson {
                 })?;
                 Specification::Fixed(Arc::new(transformation))
             }
-            None => Specification::Computed(template),
+            None => {
+                let escaping = escaping::configured(config.escape_values, Escaping::Json);
+                Specification::Computed(template, escaping)
+            }
         };
         let policy = JsonToJsonStep {
             specification,
             sets_content_type: config.override_content_type.unwrap_or(true),
+            rejects_other_types: config.reject_other_types == Some(true),
         };
         Ok(on_either_half(policy, needs))
     }
@@ -77,13 +83,14 @@ fn compile(text: &str) -> Result<Transformation, tidegate_jolt::CompileError> {
 struct JsonToJsonStep {
     specification: Specification,
     sets_content_type: bool,
+    rejects_other_types: bool,
 }
 
 #[derive(Debug)]
 enum Specification {
     Fixed(Arc<Transformation>),
     /// Has expressions, so that it can only be compiled when they are known.
-    Computed(Template),
+    Computed(Template, Escaping),
 }
 
 /// Most messages have no media type.
@@ -94,9 +101,22 @@ fn is_json(half: MessageSide, exchange: &Exchange) -> bool {
         })
 }
 
+impl JsonToJsonStep {
+    /// Whether the client could get a body past the step by its `Content-Type`.
+    fn is_rejected(&self, half: MessageSide, exchange: &Exchange) -> bool {
+        let has_other_type = || {
+            exchange.message.is_none()
+                && media_types(&exchange.request.headers).any(|kind| !kind.contains("json"))
+        };
+        self.rejects_other_types
+            && half == MessageSide::Request
+            && (!is_json(half, exchange) || has_other_type())
+    }
+}
+
 impl EitherHalf for JsonToJsonStep {
     fn ignores_body(&self, half: MessageSide, exchange: &Exchange) -> bool {
-        !is_json(half, exchange)
+        !is_json(half, exchange) && !self.is_rejected(half, exchange)
     }
 
     fn run<'a>(
@@ -105,6 +125,9 @@ impl EitherHalf for JsonToJsonStep {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
+        if half.body(exchange).is_some() && self.is_rejected(half, exchange) {
+            return Progress::Done(unsupported_media_type("JSON"));
+        }
         let Some(body) = half.json_body(exchange).filter(|_| is_json(half, exchange)) else {
             return Progress::CONTINUE;
         };
@@ -146,12 +169,12 @@ impl Specification {
     }
 
     fn transformation(&self, exchange: &Exchange) -> Result<Cow<'_, Arc<Transformation>>, String> {
-        let template = match self {
+        let (template, escaping) = match self {
             Self::Fixed(transformation) => return Ok(Cow::Borrowed(transformation)),
-            Self::Computed(template) => template,
+            Self::Computed(template, escaping) => (template, *escaping),
         };
         let text = template
-            .evaluate_text(exchange)
+            .evaluate_document(exchange, escaping)
             .map_err(|error| format!("specification: {error}"))?
             .ok_or("specification: null")?;
         let compiled = compile(&text).map_err(|error| format!("specification: {error}"))?;

@@ -12,6 +12,11 @@ pub struct RestToSoapConfig {
     /// The SOAP envelope, with expressions; it becomes the body.
     #[schemars(extend("contentMediaType" = "application/xml"))]
     pub envelope: String,
+    /// Whether the values of expressions in `envelope` are escaped for XML.
+    #[serde(default)]
+    #[schemars(extend("x-v2-default" = true, "x-since" = 9))]
+    #[schemars(extend("x-applies" = {"with": "envelope", "expression": true}))]
+    pub escape_values: Option<bool>,
     /// Value of the `SOAPAction` header. By default, the header is omitted.
     #[serde(default)]
     pub soap_action: Option<String>,

@@ -4,13 +4,14 @@ use bytes::Bytes;
 use encoding_rs::{Encoding, UTF_8};
 use http::StatusCode;
 use http::header::{CONTENT_TYPE, HeaderName, HeaderValue};
-use tidegate_expression::{Template, Text};
+use tidegate_expression::{Escaping, Template, Text};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::RestToSoapConfig;
+use crate::support::escaping;
 use crate::support::failures::internal_error;
 use crate::support::half::MessageSide;
 
@@ -47,6 +48,7 @@ impl PolicyKind for RestToSoap {
         });
         let policy = SoapCall {
             envelope,
+            escaping: escaping::configured(config.escape_values, Escaping::Xml),
             encoding,
             content_type,
             action: action.transpose()?,
@@ -78,6 +80,7 @@ fn charset(name: Option<&str>) -> Result<(&'static Encoding, HeaderValue), Confi
 #[derive(Debug)]
 struct SoapCall {
     envelope: Template,
+    escaping: Escaping,
     encoding: &'static Encoding,
     content_type: HeaderValue,
     action: Option<HeaderValue>,
@@ -88,7 +91,7 @@ struct SoapCall {
 impl InlinePolicy for SoapCall {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         // The envelope still sees the query and the body of the client.
-        let envelope = match self.envelope.evaluate_text(exchange) {
+        let envelope = match self.envelope.evaluate_document(exchange, self.escaping) {
             Ok(Some(envelope)) => envelope,
             Ok(None) => {
                 let failure = Failure::new(StatusCode::INTERNAL_SERVER_ERROR);

@@ -20,6 +20,9 @@ pub struct JsonThreatProtectionConfig {
     /// Whether objects with duplicate keys are rejected. Default true.
     #[schemars(extend("default" = true))]
     pub prevent_duplicate_key: Option<bool>,
+    /// Whether a request body whose `Content-Type` is not JSON or XML is rejected. Otherwise it passes unchecked.
+    #[schemars(extend("x-safe-default" = true, "x-since" = 9))]
+    pub reject_other_types: Option<bool>,
 }
 
 impl Default for JsonThreatProtectionConfig {
@@ -31,6 +34,7 @@ impl Default for JsonThreatProtectionConfig {
             max_name_length: Some(100),
             max_value_length: Some(100),
             prevent_duplicate_key: Some(true),
+            reject_other_types: None,
         }
     }
 }

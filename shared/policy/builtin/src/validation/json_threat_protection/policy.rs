@@ -10,7 +10,9 @@ use tidegate_policy::{
 use super::{config::JsonThreatProtectionConfig, scan::Limits};
 use crate::{
     support::{failures::offload_failure, half::MessageSide},
-    validation::threat::{is_untyped, limit, media_types, threat_rejection},
+    validation::threat::{
+        is_document, is_untyped, limit, media_types, threat_rejection, unsupported_media_type,
+    },
 };
 
 /// The `json-threat-protection` policy.
@@ -42,19 +44,26 @@ impl PolicyKind for JsonThreatProtection {
             request_content: true,
             ..Requirements::NONE
         };
-        Ok(Compiled::asynchronous(ThreatStep { limits }, needs))
+        let step = ThreatStep {
+            limits,
+            rejects_other_types: config.reject_other_types == Some(true),
+        };
+        Ok(Compiled::asynchronous(step, needs))
     }
 }
 
 #[derive(Debug)]
 struct ThreatStep {
     limits: Limits,
+    rejects_other_types: bool,
 }
 
 impl AsyncPolicy for ThreatStep {
     fn ignores(&self, exchange: &Exchange) -> bool {
         let types = || media_types(&exchange.request.headers);
-        types().any(|kind| !kind.is_empty()) && !types().any(|kind| kind.ends_with("json"))
+        !self.rejects_other_types
+            && types().any(|kind| !kind.is_empty())
+            && !types().any(|kind| kind.ends_with("json"))
     }
 
     fn on_request<'a>(
@@ -65,7 +74,15 @@ impl AsyncPolicy for ThreatStep {
         let is_json = media_types(&exchange.request.headers)
             .any(|kind| kind == "application/json" || kind.ends_with("+json"))
             || is_untyped(&exchange.request, b"{[");
-        let body = MessageSide::Request.body(exchange).filter(|_| is_json);
+        let body = MessageSide::Request.body(exchange);
+        if self.rejects_other_types
+            && !is_json
+            && body.is_some()
+            && !is_document(&exchange.request, "xml", b"<")
+        {
+            return Progress::Done(unsupported_media_type("JSON"));
+        }
+        let body = body.filter(|_| is_json);
         let Some(body) = body.cloned() else {
             return Progress::CONTINUE;
         };

@@ -12,10 +12,12 @@ pub struct RegexThreatProtectionConfig {
     /// Whether matching is case-sensitive. Default false.
     #[serde(default)]
     pub case_sensitive: Option<bool>,
-    /// Whether the expression must match the body as a whole; otherwise a part is enough. Default
-    /// true. Headers, path and query are always compared as a whole.
+    /// Whether the expression is searched for in headers, path, query and body. Otherwise it must match one of them as a whole.
     #[serde(default)]
-    #[schemars(extend("default" = true))]
+    #[schemars(extend("x-v2-default" = true, "x-since" = 9))]
+    pub partial_matching: Option<bool>,
+    /// Whether the expression must match the body as a whole. By default the opposite of `partialMatching`.
+    #[serde(default)]
     pub full_matching: Option<bool>,
     /// Whether names and values of headers are checked. Default true.
     #[serde(default)]

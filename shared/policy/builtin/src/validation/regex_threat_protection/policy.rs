@@ -54,21 +54,30 @@ impl PolicyKind for RegexThreatProtection {
         };
         let source = format!("{flags}{}", config.regex);
         let invalid = |reason| ConfigError::new("regex", format!("{:?}", config.regex), reason);
-        let whole = compile_whole(&source).map_err(invalid)?;
+        let pattern = |is_whole: bool| {
+            let compiled = if is_whole {
+                compile_whole(&source)
+            } else {
+                compile(&source)
+            };
+            compiled.map_err(invalid)
+        };
+        let is_whole = config.partial_matching != Some(true);
+        let in_head = pattern(is_whole)?;
         let in_body = match (
             config.check_body.unwrap_or(true),
-            config.full_matching.unwrap_or(true),
+            config.full_matching.unwrap_or(is_whole),
         ) {
             (false, _) => None,
-            (true, true) => Some(whole.clone()),
-            (true, false) => Some(compile(&source).map_err(invalid)?),
+            (true, is_whole_body) if is_whole_body == is_whole => Some(in_head.clone()),
+            (true, is_whole_body) => Some(pattern(is_whole_body)?),
         };
         let needs = Requirements {
             request_content: in_body.is_some(),
             ..Requirements::NONE
         };
         let search = Search {
-            whole,
+            in_head,
             in_body,
             checks_headers: config.check_headers.unwrap_or(true),
             checks_path: config.check_path.unwrap_or(true),
@@ -91,7 +100,7 @@ impl AsyncPolicy for ThreatStep {
             .body(exchange)
             .cloned()
             .unwrap_or_default();
-        if search.whole.is_linear() {
+        if search.in_head.is_linear() {
             let found = search.in_head(&request.headers, request.path.info(), &request.query);
             if found.is_some() || search.in_body.is_none() {
                 return Progress::Done(outcome(found));
@@ -142,7 +151,7 @@ fn outcome(found: Option<MatchLocation>) -> Outcome {
 /// The pattern, and the parts of the request that are searched.
 #[derive(Debug)]
 struct Search {
-    whole: Pattern,
+    in_head: Pattern,
     in_body: Option<Pattern>,
     checks_headers: bool,
     checks_path: bool,
@@ -153,8 +162,8 @@ impl Search {
         let started = Instant::now();
         let is_hit = |text: &str| {
             let is_over_budget =
-                !self.whole.is_linear() && started.elapsed() > BACKTRACKING_TIME_MAX;
-            is_over_budget || is_threat(&self.whole, text)
+                !self.in_head.is_linear() && started.elapsed() > BACKTRACKING_TIME_MAX;
+            is_over_budget || is_threat(&self.in_head, text)
         };
         if self.checks_headers && is_in_headers(headers, is_hit) {
             return Some(MatchLocation::Header);

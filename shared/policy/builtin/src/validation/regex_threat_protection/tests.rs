@@ -91,3 +91,17 @@ fn rejects_invalid_regex() {
         assert_eq!(compile_error(NAME, &json!({"regex": regex})).path, "regex");
     }
 }
+
+#[test]
+fn partial_matching_searches_every_part() {
+    let configuration = json!({"regex": r"drop\s+table", "partialMatching": true});
+    for (header, query, body, is_found) in [
+        ("x drop table users", "", "", true),
+        ("", "q=x+drop+table+users", "", true),
+        ("", "", "x drop table users", true),
+        ("drop", "q=table", "a drop on the table", false),
+    ] {
+        let found = key(&configuration, header, query, body);
+        assert_eq!(found.is_some(), is_found, "{header}{query}{body}");
+    }
+}

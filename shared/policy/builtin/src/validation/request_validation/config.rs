@@ -65,6 +65,11 @@ pub struct ConstraintConfig {
     #[schemars(with = "Option<Vec<String>>")]
     #[schemars(extend("x-ordered" = true))]
     pub parameters: Vec<String>,
+    /// Whether the regular expression must match the whole value; otherwise a part is enough.
+    #[serde(default)]
+    #[schemars(extend("x-v2-default" = true, "x-since" = 9))]
+    #[schemars(extend("x-applies" = {"with": "type", "values": ["PATTERN"]}))]
+    pub full_matching: Option<bool>,
     /// Message for the client. The first `%s` is the value, and the following ones are the
     /// parameters.
     #[serde(default)]
@@ -86,7 +91,7 @@ pub enum ConstraintKind {
     Mail,
     /// A date in the given format.
     Date,
-    /// Text that contains a match of the regular expression.
+    /// Text that matches the regular expression.
     Pattern,
     /// Text whose length is within the given range.
     Size,

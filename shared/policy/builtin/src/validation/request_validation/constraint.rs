@@ -8,7 +8,7 @@ use tidegate_pattern::Pattern;
 use tidegate_policy::ConfigError;
 
 use super::config::{ConstraintConfig, ConstraintKind};
-use crate::support::pattern::{COMPUTED, compile};
+use crate::support::pattern::{COMPUTED, compile, compile_whole};
 
 /// A constraint ready to check.
 #[derive(Debug)]
@@ -16,6 +16,7 @@ pub(super) struct Constraint {
     check: Check,
     parameters: Box<[Template]>,
     message: Box<str>,
+    is_whole: bool,
 }
 
 #[derive(Debug)]
@@ -30,6 +31,14 @@ enum Check {
     Pattern(Option<Pattern>),
     Size,
     Enum,
+}
+
+fn regex(source: &str, is_whole: bool) -> Result<Pattern, String> {
+    if is_whole {
+        compile_whole(source)
+    } else {
+        compile(source)
+    }
 }
 
 impl Constraint {
@@ -70,6 +79,7 @@ impl Constraint {
             let found = format!("{:?}", first.unwrap_or_default());
             ConfigError::new(parameter_path(0), found, reason)
         };
+        let is_whole = config.full_matching == Some(true);
         // The reference engine's wording, on which clients may depend.
         let (check, default) = match config.kind {
             ConstraintKind::NotNull => (Check::NotNull, "'%s' can not be null."),
@@ -82,7 +92,7 @@ impl Constraint {
                 (Check::Date(check), "'%s' is not valid (format: '%s')")
             }
             ConstraintKind::Pattern => {
-                let pattern = first.map(compile).transpose();
+                let pattern = first.map(|source| regex(source, is_whole)).transpose();
                 let check = Check::Pattern(pattern.map_err(invalid)?);
                 (check, "'%s' is not valid (pattern: '%s')")
             }
@@ -92,14 +102,12 @@ impl Constraint {
             ),
             ConstraintKind::Enum => (Check::Enum, "'%s' not included in ENUM"),
         };
-        let message = config.message.as_deref();
+        let message = config.message.as_deref().filter(|text| !text.is_empty());
         Ok(Self {
             check,
-            message: message
-                .filter(|message| !message.is_empty())
-                .unwrap_or(default)
-                .into(),
+            message: message.unwrap_or(default).into(),
             parameters: parameters.into(),
+            is_whole,
         })
     }
 
@@ -151,7 +159,7 @@ impl Constraint {
             // A value that exceeds the work limit is invalid.
             Check::Pattern(Some(pattern)) => pattern.is_match(value).unwrap_or(false),
             Check::Pattern(None) => {
-                let pattern = parameter(0).and_then(|source| compile(source).ok());
+                let pattern = parameter(0).and_then(|source| regex(source, self.is_whole).ok());
                 pattern.is_some_and(|pattern| pattern.is_match(value).unwrap_or(false))
             }
             Check::Size => {

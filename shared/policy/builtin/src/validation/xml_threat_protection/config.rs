@@ -27,6 +27,9 @@ pub struct XmlThreatProtectionConfig {
     pub max_entity_depth: Option<i64>,
     /// Whether a document may reference external entities or an external DTD. Default false.
     pub allow_external_entities: Option<bool>,
+    /// Whether a request body whose `Content-Type` is not JSON or XML is rejected. Otherwise it passes unchecked.
+    #[schemars(extend("x-safe-default" = true, "x-since" = 9))]
+    pub reject_other_types: Option<bool>,
 }
 
 impl Default for XmlThreatProtectionConfig {
@@ -42,6 +45,7 @@ impl Default for XmlThreatProtectionConfig {
             max_entities: Some(100),
             max_entity_depth: Some(100),
             allow_external_entities: Some(false),
+            reject_other_types: None,
         }
     }
 }

@@ -13,7 +13,9 @@ use super::{
 };
 use crate::{
     support::{failures::offload_failure, half::MessageSide},
-    validation::threat::{is_untyped, limit, media_types, threat_rejection},
+    validation::threat::{
+        is_document, is_untyped, limit, media_types, threat_rejection, unsupported_media_type,
+    },
 };
 
 /// The `xml-threat-protection` policy.
@@ -49,19 +51,26 @@ impl PolicyKind for XmlThreatProtection {
             request_content: true,
             ..Requirements::NONE
         };
-        Ok(Compiled::asynchronous(ThreatStep { limits }, needs))
+        let step = ThreatStep {
+            limits,
+            rejects_other_types: config.reject_other_types == Some(true),
+        };
+        Ok(Compiled::asynchronous(step, needs))
     }
 }
 
 #[derive(Debug)]
 struct ThreatStep {
     limits: Limits,
+    rejects_other_types: bool,
 }
 
 impl AsyncPolicy for ThreatStep {
     fn ignores(&self, exchange: &Exchange) -> bool {
         let types = || media_types(&exchange.request.headers);
-        types().any(|kind| !kind.is_empty()) && !types().any(|kind| kind.ends_with("xml"))
+        !self.rejects_other_types
+            && types().any(|kind| !kind.is_empty())
+            && !types().any(|kind| kind.ends_with("xml"))
     }
 
     fn on_request<'a>(
@@ -71,6 +80,12 @@ impl AsyncPolicy for ThreatStep {
     ) -> Progress<'a> {
         let is_xml = media_types(&exchange.request.headers).any(|kind| kind.ends_with("xml"));
         if !is_xml && !is_untyped(&exchange.request, b"<") {
+            if self.rejects_other_types
+                && MessageSide::Request.body(exchange).is_some()
+                && !is_document(&exchange.request, "json", b"{[")
+            {
+                return Progress::Done(unsupported_media_type("XML"));
+            }
             return Progress::CONTINUE;
         }
         let body = MessageSide::Request

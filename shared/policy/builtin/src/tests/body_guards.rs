@@ -1,0 +1,88 @@
+//! A client can neither get a body past a step, nor change the structure of one that a step writes.
+
+use bytes::Bytes;
+use http::header::CONTENT_TYPE;
+use serde_json::json;
+use tidegate_expression::{Escaping, Template};
+use tidegate_policy::{Exchange, Phase};
+
+use crate::testing::{exchange, failure, run};
+
+fn request(content_type: Option<&str>, body: &str) -> Exchange {
+    let mut exchange = exchange();
+    let request = &mut exchange.request;
+    request.content.set(Bytes::copy_from_slice(body.as_bytes()));
+    if let Some(content_type) = content_type {
+        request.headers.insert(CONTENT_TYPE, content_type.parse().unwrap());
+    }
+    exchange
+}
+
+#[test]
+fn a_body_of_another_type_is_rejected() {
+    let (object, element) = (r#"{"a":1}"#, "<a/>");
+    for (policy, content_type, body, status) in [
+        ("json-to-json", Some("text/plain"), object, Some(415)),
+        ("json-to-json", Some("text/plain; a=json"), object, Some(415)),
+        ("json-to-json", None, object, Some(415)),
+        ("json-to-json", Some("text/plain"), "", None),
+        ("json-to-json", Some("application/hal+json"), object, None),
+        ("json-threat-protection", Some("text/plain"), object, Some(415)),
+        ("json-threat-protection", Some("text/xml"), object, Some(415)),
+        ("json-threat-protection", Some("text/xml"), element, None),
+        ("json-threat-protection", None, object, None),
+        ("xml-threat-protection", Some("text/plain"), element, Some(415)),
+        ("xml-threat-protection", Some("application/json"), element, Some(415)),
+        ("xml-threat-protection", Some("application/json"), object, None),
+        ("xml-threat-protection", None, "", None),
+    ] {
+        let mut configuration = json!({"rejectOtherTypes": true});
+        if policy == "json-to-json" {
+            configuration["specification"] = json!(r#"[{"operation": "sort"}]"#);
+        }
+        let mut exchange = request(content_type, body);
+        let outcome = run(policy, &configuration, Phase::Request, &mut exchange);
+        let found = (!outcome.is_continue()).then(|| failure(outcome).status.as_u16());
+        assert_eq!(found, status, "{policy} {content_type:?} {body}");
+    }
+}
+
+#[test]
+fn a_value_is_escaped_for_its_place() {
+    use Escaping::{Detected, Form, Json, Xml};
+    for (escaping, source, value, expected) in [
+        (Xml, "<a>{#V}</a>", "Smith & <b/>", "<a>Smith &amp; &lt;b/&gt;</a>"),
+        (Xml, "<a b=\"{#V}\"/>", "\" c=\"", "<a b=\"&quot; c=&quot;\"/>"),
+        (Xml, "<a>{#xmlEscape(#V)}</a>", "&", "<a>&amp;</a>"),
+        (Xml, "{('<a>' + #V + '</a>')}", "&", "<a>&amp;</a>"),
+        (Xml, "<![CDATA[{#V}]]>{#V}", "&", "<![CDATA[&]]>&amp;"),
+        (Xml, "<![CDATA[{#V}]]>", "]]>", "<![CDATA[]]>]]&gt;<![CDATA[]]>"),
+        (Xml, "{#V}\n", "<a/>", "<a/>\n"),
+        (Json, r#"["\"{#V}"]"#, r#"a","\"#, r#"["\"a\",\"\\"]"#),
+        (Json, r#"["a", {#V}]"#, "[1]", r#"["a", [1]]"#),
+        (Json, "[{#V}]", "1, 2", r#"["1, 2"]"#),
+        (Form, "a={#V}&b=1", "x&b=2", "a=x%26b=2&b=1"),
+        (Detected, " <a>{#V}</a>", "&", " <a>&amp;</a>"),
+        (Detected, r#"{"a": "{#V}"}"#, "\"", r#"{"a": "\""}"#),
+        (Detected, "Hello {#V}", "<\"", "Hello <\""),
+    ] {
+        let template = Template::compile(&source.replace("#V", "#request.content")).unwrap();
+        let exchange = request(None, value);
+        let document = template.evaluate_document(&exchange, escaping).unwrap();
+        assert_eq!(document.unwrap(), expected, "{source}");
+    }
+}
+
+#[test]
+fn steps_escape_the_values_that_they_insert() {
+    let specification = r#"[{"operation": "default", "spec": {"b": "{#request.jsonContent.a}"} }]"#;
+    for (policy, field, template, expected) in [
+        ("rest-to-soap", "envelope", "<a>{#request.jsonContent.a}</a>", "<a>&lt;&quot;</a>"),
+        ("json-to-json", "specification", specification, r#"{"a":"<\"","b":"<\""}"#),
+    ] {
+        let configuration = json!({field: template, "escapeValues": true});
+        let mut exchange = request(Some("application/json"), r#"{"a":"<\""}"#);
+        assert!(run(policy, &configuration, Phase::Request, &mut exchange).is_continue());
+        assert_eq!(exchange.request.content.bytes().unwrap(), expected);
+    }
+}
