@@ -49,7 +49,7 @@ impl Contender {
             Self::Tidegate => format!(
                 "helm install tidegate '{SOURCES}/../deploy/helm/tidegate' -n tidegate --create-namespace --wait \
                  --set image.repository=registry.example.com/tidegate,gatewayApi.enabled=true \
-                 --set control.replicas=1,edge.replicas=1"
+                 --set control.replicas=1,edge.replicas=1,edge.service.type=ClusterIP"
             ),
             Self::Traefik => format!("kubectl apply -f '{SOURCES}/src/gateway_api/traefik.yaml'"),
         })?;

@@ -1,19 +1,14 @@
-# Safe settings for production: helm install … --values values-production.yaml
+# Settings for production: helm install … --values values-production.yaml
 # Backups and HTTPS need your own storage and certificate; see docs/guides/kubernetes.md.
 
 networkPolicy:
   enabled: true
-
-setup:
-  # No node ever has the root key.
-  copyRootKey: false
 
 control:
   # Needs three machines.
   onePerMachine: true
   # Needs cluster-wide rights.
   scalingPolicy: true
-  mountAdminToken: false
 
 edge:
   settings:

@@ -1,4 +1,4 @@
-# docs/guides/kubernetes.md has the steps of an installation, and values-production.yaml has safe settings.
+# docs/guides/kubernetes.md has the steps of an installation, and values-production.yaml has settings for production.
 # NAME is the name of the release, followed by "-tidegate" unless it contains that word.
 
 image:
@@ -30,7 +30,7 @@ setup:
   # Without it, the first pod creates the cluster, and Helm's notes list the commands that remain.
   enabled: true
   # Also writes root.key to the first pod's volume when it forms the cluster, where scripts with the manual steps fetch it.
-  copyRootKey: true
+  copyRootKey: false
   # When it runs again, to renew tokens and to follow rotations of keys.
   schedule: "17 * * * *"
   # With `control.bootstrap: false`: HOST:PORT of a node of the cluster that this release's nodes join.
@@ -144,7 +144,7 @@ control:
   # GitOps tools, with a ValidatingAdmissionPolicy. It applies from Kubernetes 1.30, and needs cluster-wide rights.
   scalingPolicy: false
   # Gives each node the token of the Secret NAME-admin, for `kubectl exec POD -- tidegate …`.
-  mountAdminToken: true
+  mountAdminToken: false
   # Whether this release creates a cluster. Off for nodes that join another release.
   bootstrap: true
   # A Secret whose key `node.join` holds a join bundle for nodes, unless `setup` has written one. By default NAME-node.
@@ -264,7 +264,7 @@ edge:
     # Redirects plain requests to `https.port`.
     redirect: false
   https:
-    enabled: false
+    enabled: true
     port: 443
   tcp:
     enabled: false
@@ -274,7 +274,7 @@ edge:
     enabled: false
     port: 9092
   service:
-    # By default LoadBalancer. In a new installation with `gatewayApi.enabled` it is ClusterIP, except under `helm template`.
+    # By default LoadBalancer. Required with `gatewayApi.enabled`: ClusterIP, unless clients also call APIs without a Gateway.
     type: ""
     annotations: {}
     loadBalancerSourceRanges: []
@@ -301,8 +301,8 @@ edge:
   spread:
     zones: ScheduleAnyway
     machines: ScheduleAnyway
-  # The tables `[[secret-providers]]` of docs/guides/secrets.md, such as `{type: kubernetes}`. They are stored in a ConfigMap:
-  # give credentials as files or as `secret://` references.
+  # The tables `[[secret-providers]]` of docs/guides/secrets.md, such as `{type: kubernetes, allow: [{paths: [shop/db]}]}`.
+  # They are stored in a ConfigMap: give credentials as files or as `secret://` references.
   secretProviders: []
   # What the service account of edges may read. By default nothing, and with `gatewayApi.enabled` all Services and
   # EndpointSlices.
@@ -327,6 +327,7 @@ edge:
   settings: {}
   extraEnv: []
   extraVolumes: []
+  # Needs `store-dirs` in `settings`: the directories in which APIs may name files, or [] for none.
   extraVolumeMounts: []
   podAnnotations: {}
   podLabels: {}

@@ -48,9 +48,10 @@ edge:
     - type: kubernetes
       kubeconfig: /etc/credentials/kubeconfig
       allow: [{ paths: [APPLICATION_NAMESPACE/db] }]
-    - { id: files, type: file, directory: /etc/credentials, environments: [none] }
+    - { id: files, type: file, directory: /etc/credentials, environments: [none], allow: [] }
     - type: vault
       address: VAULT_URL
+      allow: [{ paths: [/] }]
       auth: { method: token, token-file: /etc/credentials/vault-token }
   rbac:
     secrets: { APPLICATION_NAMESPACE: [db] }
@@ -58,6 +59,7 @@ edge:
   serviceAccount: { annotations: { team: gateway } }
   settings:
     kafka-domain: kafka.example.com
+    store-dirs: []
     # Helm reads this as a float, and would print it with an exponent.
     content-max: 20971520
     policy-settings:

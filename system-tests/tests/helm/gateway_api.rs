@@ -8,7 +8,7 @@ use super::{
     release::{Release, items, text},
 };
 
-const ENABLED: &str = "gatewayApi: {enabled: true}";
+const ENABLED: &str = "{gatewayApi: {enabled: true}, edge: {service: {type: ClusterIP}}}";
 const REMOTE: &str = "control.enabled=false,gatewayApi.tag=us,gatewayApi.server=control.test:7400";
 
 fn has_flag(workload: &Value, flag: &str) -> bool {
@@ -107,7 +107,7 @@ fn fields_that_kubernetes_defines_pass_through() -> anyhow::Result<()> {
   podAnnotations: {a: b}
 edge:
   hostNetwork: true
-  service: {sessionAffinity: ClientIP}
+  service: {type: LoadBalancer, sessionAffinity: ClientIP}
   podSpec: {hostAliases: [{ip: 192.0.2.1, hostnames: [a.test]}]}";
     let release = Release::new("tidegate")?;
     let objects = release.render(values, "")?;

@@ -39,7 +39,16 @@ const INVALID: &[(&str, &str)] = &[
     ("setup.server=control.test:7400", "setup.server: needs"),
     ("setup.token=x", "setup.token and setup.ca"),
     ("edge.join=edge.join", "use --set-file"),
-    ("edge.http.redirect=true", "edge.http.redirect: needs"),
+    (
+        "edge.http.redirect=true,edge.https.enabled=false",
+        "edge.http.redirect: needs",
+    ),
+    ("gatewayApi.enabled=true", "edge.service.type: required"),
+    ("edge.secretProviders[0].type=env", "each needs allow"),
+    (
+        "edge.extraVolumeMounts[0].name=keys",
+        "edge.settings.store-dirs: required",
+    ),
     ("edge.image.digest=latest", "/edge/image/digest"),
     ("ipFamilies={IPv4,IPv6}", "ipFamilyPolicy: two ipFamilies"),
     (
@@ -131,7 +140,7 @@ fn each_part_installs_alone() -> anyhow::Result<()> {
     assert_eq!(pod_spec(&first)["automountServiceAccountToken"], false);
 
     // A changed setting replaces the pods, and a login to Vault needs their token.
-    let vault = "edge: {secretProviders: [{type: vault, auth: {method: kubernetes, role: edge}}]}";
+    let vault = "edge: {secretProviders: [{type: vault, allow: [], auth: {method: kubernetes, role: edge}}]}";
     edges.helm("upgrade", vault, "control.enabled=false")?;
     let second = edges.get("Deployment", "eu-tidegate-edge")?;
     let annotations =

@@ -132,7 +132,7 @@ impl Pod {
 
     /// Replaces the container's mount points and listen addresses in a text.
     fn localise(&self, given: &str) -> anyhow::Result<String> {
-        let mut local = given.to_owned();
+        let mut local = given.replace("$(POD_IP):", "0.0.0.0:");
         for mount in items(&self.container["volumeMounts"]) {
             let path = text(&mount["mountPath"]);
             local = local.replace(path, &self.path(path).to_string_lossy());
@@ -177,6 +177,8 @@ impl Pod {
             let source = &variable["valueFrom"];
             let value = if source["fieldRef"]["fieldPath"] == "metadata.name" {
                 name.to_owned()
+            } else if source["fieldRef"]["fieldPath"] == "status.podIP" {
+                "127.0.0.1".to_owned()
             } else if source["resourceFieldRef"]["resource"] == "requests.cpu" {
                 text(&self.container["resources"]["requests"]["cpu"]).to_owned()
             } else if let Some(secret) = source.get("secretKeyRef") {

@@ -38,7 +38,6 @@
 {{- if eq .component "edge" }}
   {{- $_ := set $settings "trusted-proxies" (join "," $values.edge.trustedProxies) }}
   {{- $_ := set $settings "forwarded-headers" "x-forwarded-for,x-forwarded-proto,x-forwarded-host,x-forwarded-port" }}
-  {{- /* Otherwise an API's author could have the pod's token sent to any server. */}}
   {{- $_ := set $settings "discovery-token-urls" "" }}
   {{- if $values.edge.http.redirect }}
     {{- $_ := set $settings "https-redirect-port" $values.edge.https.port }}

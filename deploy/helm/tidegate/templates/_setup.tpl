@@ -92,7 +92,7 @@ template:
           - {{ print "--gateway-environment=" . | quote }}
           {{- end }}
           {{- end }}
-          {{- if dig "copyRootKey" true $setup }}
+          {{- if dig "copyRootKey" false $setup }}
           - --copy-root-key
           {{- end }}
           {{- if (.Values.edge.relay).enabled }}

@@ -76,9 +76,15 @@
   {{- if has "*" (get $edge.rbac.secrets .Release.Namespace | default list) }}
     {{- fail (printf "edge.rbac.secrets.%s: list the Secrets by name; \"*\" in the release's namespace would let APIs read the join bundles" .Release.Namespace) }}
   {{- end }}
+  {{- if and $edge.extraVolumeMounts (not (hasKey $edge.settings "store-dirs")) }}
+    {{- fail "edge.settings.store-dirs: required with edge.extraVolumeMounts; list the directories in which APIs may name files, or [] for none" }}
+  {{- end }}
   {{- range $edge.secretProviders }}
     {{- if and (eq .type "kubernetes") (not (or .kubeconfig $edge.rbac.secrets $edge.serviceAccount.name)) }}
       {{- fail "edge.rbac.secrets: required for the secret provider kubernetes, which could read nothing otherwise" }}
+    {{- end }}
+    {{- if not (hasKey . "allow") }}
+      {{- fail "edge.secretProviders: each needs allow; list the paths that APIs may read, or write [{paths: [/]}] for all secrets, or [] for none" }}
     {{- end }}
   {{- end }}
 {{- end }}

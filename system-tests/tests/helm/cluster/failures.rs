@@ -66,7 +66,7 @@ fn a_backup_is_restored_by_the_steps_of_the_guide() -> anyhow::Result<()> {
 #[ignore = "starts a Kubernetes cluster"]
 fn an_encrypted_backup_and_a_surviving_volume_restore_the_cluster() -> anyhow::Result<()> {
     Operator::run(&[], |operator| {
-        operator.install("")?;
+        operator.install("--set control.mountAdminToken=true")?;
         operator.sh(&guide("Keys")?)?;
         let restore_with = |edits: &[(&str, &str)]| {
             let mut steps = guide("Disaster")?;

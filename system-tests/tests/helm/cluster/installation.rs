@@ -60,6 +60,9 @@ fn root_key_goes_offline(operator: &Operator<'_>) -> anyhow::Result<()> {
         })
     };
     await_advice(true)?;
+    let codes = operator.sh("tidegate cluster doctor -o json | jq -r '.advice[].code' | sort")?;
+    let codes: Vec<_> = codes.lines().collect();
+    assert_eq!(codes, ["BACKUP_MISSING", "ROOT_KEY_ONLINE"]);
     operator.sh(&guide("Keys")?)?;
     await_advice(false)
 }

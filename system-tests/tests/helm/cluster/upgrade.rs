@@ -17,7 +17,7 @@ const MANUAL_CHART_COMMIT: &str = "b397792f";
 #[ignore = "starts a Kubernetes cluster"]
 fn an_upgrade_and_the_deletion_of_each_pod_fail_no_request() -> anyhow::Result<()> {
     Operator::run(&[], |operator| {
-        operator.install("")?;
+        operator.install("--set control.mountAdminToken=true")?;
         let voters = operator.members(3, 0)?;
         for node in 0..3 {
             let status = format!("kubectl exec tidegate-control-{node} -- tidegate cluster status");

@@ -7,7 +7,7 @@
 {{- $service := printf "%s.%s" $name .Release.Namespace }}
 {{- $hosts := list $name $service (print $service ".svc") (print $service ".svc.cluster.local") }}
 {{- $hasSetup := include "tidegate.setup.enabled" . }}
-{{- $mountsToken := and $hasSetup $control.bootstrap (dig "mountAdminToken" true $control) }}
+{{- $mountsToken := and $hasSetup $control.bootstrap (dig "mountAdminToken" false $control) }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

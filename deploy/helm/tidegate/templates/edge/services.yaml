@@ -1,14 +1,6 @@
 {{- if .Values.edge.enabled }}
 {{- $edge := .Values.edge }}
 {{- $part := dict "root" . "component" "edge" }}
-{{- $service := deepCopy $edge.service }}
-{{- /* Gateways have their own load balancers. `helm template` cannot tell that an installation is new, and so keeps this one. */}}
-{{- if and (not $service.type) (.Values.gatewayApi).enabled (lookup "v1" "Service" .Release.Namespace "") }}
-  {{- $live := lookup "v1" "Service" .Release.Namespace (print (include "tidegate.name" .) "-edge") }}
-  {{- if eq (dig "spec" "type" "ClusterIP" $live) "ClusterIP" }}
-    {{- $_ := set $service "type" "ClusterIP" }}
-  {{- end }}
-{{- end }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -19,7 +11,7 @@ metadata:
   {{- end }}
 spec:
   {{- include "tidegate.service.families" $ }}
-  {{- include "tidegate.service.spec" $service | nindent 2 }}
+  {{- include "tidegate.service.spec" $edge.service | nindent 2 }}
   selector:
     {{- include "tidegate.selector" $part | nindent 4 }}
   ports:

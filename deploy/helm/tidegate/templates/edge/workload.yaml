@@ -71,8 +71,18 @@ spec:
             {{- end }}
             - name: TIDEGATE_JOIN
               value: /etc/tidegate/join/edge.join
+            {{- if eq $host "0.0.0.0" }}
+            - name: POD_IP
+              valueFrom:
+                fieldRef:
+                  fieldPath: status.podIP
+            # This port has no authentication. With `hostNetwork`, all addresses would include the machine's public ones.
+            - name: TIDEGATE_TECHNICAL
+              value: "$(POD_IP):{{ $ports.technical }}"
+            {{- else }}
             - name: TIDEGATE_TECHNICAL
               value: "{{ $host }}:{{ $ports.technical }}"
+            {{- end }}
             {{- range $listener, $port := $listeners }}
             - name: TIDEGATE_{{ upper $listener }}
               value: "{{ $host }}:{{ $port }}"

@@ -9,6 +9,9 @@
 {{- if not (or $gateway.tag (and $control.enabled $control.bootstrap)) }}
   {{- fail "gatewayApi.tag: required in a release that does not create its control plane; each Kubernetes cluster needs its own" }}
 {{- end }}
+{{- if not .Values.edge.service.type }}
+  {{- fail "edge.service.type: required with gatewayApi.enabled; ClusterIP, or LoadBalancer if clients also call APIs without a Gateway" }}
+{{- end }}
 {{- if not (or $gateway.server $control.enabled) }}
   {{- fail "gatewayApi.server: required in a release without nodes" }}
 {{- end }}
