@@ -7,7 +7,7 @@ spec:
   target:
     url: https://shop.internal
     ssl:
-      trustStore: {type: PEM, path: /etc/tidegate/ca.pem}
-      keyStore: {type: PEM, certPath: /etc/tidegate/edge.pem, keyPath: /etc/tidegate/edge-key.pem}
+      trustStore: {type: PEM, path: /etc/tidegate/stores/ca.pem}
+      keyStore: {type: PEM, certPath: /etc/tidegate/stores/edge.pem, keyPath: /etc/tidegate/stores/edge-key.pem}
   plans:
     - {name: Open, security: key-less}

@@ -67,7 +67,7 @@ spec:
             # Tells backends the client's address, and the scheme, host and port that it has called.
             - name: TIDEGATE_FORWARDED_HEADERS
               value: x-forwarded-for,x-forwarded-proto,x-forwarded-host,x-forwarded-port
-            # Other API servers to which discovery may send a token file. Without this, an API can send the pod's token anywhere.
+            # Other API servers to which discovery may send a token file.
             - name: TIDEGATE_DISCOVERY_TOKEN_URLS
               value: ""
             # Time for load balancers to notice: most need three failed checks, 10 s apart.

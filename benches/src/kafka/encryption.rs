@@ -72,7 +72,7 @@ fn start_edge(
     direct: &Target,
 ) -> anyhow::Result<(System, Target)> {
     let provider = format!(
-        "[[secret-providers]]\ntype = 'vault'\naddress = '{}'\nauth = {{method = 'token', token = '{}'}}\n",
+        "[[secret-providers]]\ntype = 'vault'\naddress = '{}'\nauth = {{method = 'token', token = '{}'}}\nallow = [{{paths = ['/']}}]\n",
         vault.address(),
         vault.root_token()
     );

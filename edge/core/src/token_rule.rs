@@ -7,7 +7,7 @@ use tidegate_model::api::KubernetesDiscovery;
 /// The servers to which Kubernetes discovery may send a token file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum TokenRule {
-    /// Any server.
+    /// Any server. No setting of an edge selects it.
     #[default]
     Any,
     /// The API server of the edge's own cluster, verified by the pod's CA, and the servers with these URLs.

@@ -19,7 +19,7 @@ pub struct ProviderSettings {
     pub kind: String,
     /// The environments whose APIs may use it; by default all.
     pub environments: Option<Vec<String>>,
-    /// What APIs may read; by default everything that the edge can.
+    /// What APIs may read. An edge does not start without it.
     pub allow: Option<Vec<AllowRule>>,
     /// Time between reads of a secret without a lease.
     pub poll_interval: Option<String>,

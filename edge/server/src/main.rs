@@ -31,6 +31,7 @@ mod shedding;
 mod startup;
 mod sync_client;
 mod technical;
+mod upgrade;
 mod wiring;
 
 use std::{

@@ -55,7 +55,7 @@ use crate::{
     shedding::{self, BudgetMetrics},
     sync_client,
     sync_client::{Local, Sources, SyncClient, recompile_on_change},
-    technical, wiring,
+    technical, upgrade, wiring,
 };
 
 /// Threads of the control side: the stream, timers, nothing heavy.
@@ -90,8 +90,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let exporter = export::start(config, &edge_id)?;
     let exporter = exporter.as_ref();
     let state = Arc::new(NodeState::default());
-    let (cache, boot) = Cache::open(&config.data_dir, &member.pin())?;
-    boot.alarms.iter().for_each(|alarm| state.raise(alarm));
+    let (cache, boot) = open_cache(config, &member, &state)?;
     let node = node_info(config, &edge_id)?;
     let activation = activation(&node, &member, &boot, &planes, secrets, exporter);
     activation.record_chains_in(config.data_dir.join("chains"));
@@ -157,15 +156,26 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     outcome
 }
 
-/// Confines key stores, raises the limit on open files, creates the data directory, and starts the control runtime.
+/// Confines key stores and endpoints, raises the limit on open files, creates the data directory, and starts the control runtime.
 fn prepare_process(config: &Config, planes: &DataPlanes) -> anyhow::Result<Runtime> {
-    if let Some(directories) = &config.store_dirs {
-        tidegate_keystore::confine_files(directories.clone());
-    }
+    tidegate_keystore::confine_files(config.store_dirs.clone());
+    config.outbound.addresses.clone().set_for_endpoints();
     open_files::raise_limit(planes.open_files_max());
     fs::create_dir_all(&config.data_dir)
         .with_context(|| format!("cannot create {}", config.data_dir.display()))?;
     control_runtime().context("cannot start the control runtime")
+}
+
+/// Opens the cache, and raises the alarms for what is wrong with it.
+fn open_cache(
+    config: &Config,
+    member: &Membership,
+    state: &NodeState,
+) -> anyhow::Result<(Cache, CachedState)> {
+    let (cache, boot) = Cache::open(&config.data_dir, &member.pin())?;
+    upgrade::check(config, &boot)?;
+    boot.alarms.iter().for_each(|alarm| state.raise(alarm));
+    Ok((cache, boot))
 }
 
 fn activation(

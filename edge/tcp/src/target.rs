@@ -1,6 +1,6 @@
 //! An endpoint of a TCP API, and connecting to it.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{io, net::IpAddr, sync::Arc, time::Duration};
 
 use rustls_pki_types::ServerName;
 use tidegate_edge_core::{
@@ -8,7 +8,7 @@ use tidegate_edge_core::{
     node::NodeInfo,
 };
 use tidegate_edge_transport::{
-    io::configure_long_lived,
+    io::{configure_long_lived, endpoint_addresses},
     upstream::{ClientTls, ProxyError, ProxyOptions, TlsError, tls_options, tunnel},
 };
 use tidegate_model::api::{SslOptions, TcpEndpointConfiguration};
@@ -186,8 +186,15 @@ impl Target {
     async fn connect_untimed(&self) -> Result<Box<dyn Stream>, ConnectError> {
         let (host, port) = (&*self.host, self.port);
         let stream = match &self.connector.proxy {
-            None => TcpStream::connect((host, port)).await?,
+            None => {
+                let addresses = endpoint_addresses(host, port).await?;
+                TcpStream::connect(addresses.as_slice()).await?
+            }
             Some(proxy) => {
+                // The proxy resolves names, which this edge may not be able to.
+                if host.parse::<IpAddr>().is_ok() {
+                    endpoint_addresses(host, port).await?;
+                }
                 let stream = TcpStream::connect((proxy.host.as_str(), proxy.port)).await?;
                 tunnel(stream, proxy, host, port).await?
             }

@@ -11,6 +11,7 @@ use std::{
 
 use rustls::{ClientConfig, pki_types::ServerName};
 use socket2::{SockRef, TcpKeepalive};
+use tidegate_net::AddressRule;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, TlsStream};
@@ -48,6 +49,17 @@ pub fn configure_long_lived(stream: &TcpStream) -> io::Result<()> {
     SockRef::from(stream).set_tcp_keepalive(&keep_alive)
 }
 
+/// Returns the addresses of an endpoint that the edge may connect to.
+///
+/// # Errors
+/// The name does not resolve, or none of its addresses is allowed.
+pub async fn endpoint_addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
+    let addresses = tokio::net::lookup_host((host, port)).await?.collect();
+    AddressRule::for_endpoints()
+        .filter(addresses)
+        .map_err(|forbidden| io::Error::new(io::ErrorKind::PermissionDenied, forbidden))
+}
+
 /// Opens a long-lived connection to a broker, with TLS if there is a configuration.
 ///
 /// # Errors
@@ -57,7 +69,8 @@ pub async fn connect(host: &str, port: u16, tls: Option<Arc<ClientConfig>>) -> i
         return Err(network.deny("a broker"));
     }
     let connecting = async {
-        let stream = TcpStream::connect((host, port)).await?;
+        let addresses = endpoint_addresses(host, port).await?;
+        let stream = TcpStream::connect(addresses.as_slice()).await?;
         configure_long_lived(&stream)?;
         let Some(config) = tls else {
             return Ok(Io::Plain(stream));

@@ -4,8 +4,8 @@ use std::{net::IpAddr, str::FromStr};
 
 use ipnet::IpNet;
 
-/// Addresses and networks of proxies.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// Addresses and networks of proxies; by default none.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct TrustedProxies(Box<[IpNet]>);
 
 /// An invalid setting.

@@ -1,8 +1,14 @@
 //! Which addresses a target may be connected to.
 
-use std::net::{IpAddr, SocketAddr};
+use std::{
+    net::{IpAddr, SocketAddr},
+    sync::OnceLock,
+};
 
 use crate::{AllowedNetworks, link_local::is_link_local};
+
+/// Like a firewall, it is a property of the process.
+static ENDPOINT_RULE: OnceLock<AddressRule> = OnceLock::new();
 
 /// Which addresses a target may be connected to. Checked on what a name resolves to, right before the
 /// connection: a check of the name alone would miss names that point there.
@@ -24,6 +30,17 @@ pub enum AddressRule {
 pub struct ForbiddenAddress(pub IpAddr);
 
 impl AddressRule {
+    /// Returns the rule for the servers that definitions name. It is [`Self::NotLinkLocal`] unless another was set.
+    #[must_use]
+    pub fn for_endpoints() -> Self {
+        ENDPOINT_RULE.get().cloned().unwrap_or(Self::NotLinkLocal)
+    }
+
+    /// Makes this the result of [`Self::for_endpoints`] for the life of the process. Only the first call has an effect.
+    pub fn set_for_endpoints(self) {
+        ENDPOINT_RULE.get_or_init(|| self);
+    }
+
     /// Returns whether `address` may be called.
     #[must_use]
     pub fn allows(&self, address: IpAddr) -> bool {

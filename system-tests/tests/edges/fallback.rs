@@ -133,11 +133,8 @@ fn an_edge_that_runs_the_live_version_does_not_take_the_fallback() -> anyhow::Re
         )
     };
     let system = System::start(&TIDEGATE, &["--no-sample"])?;
-    let proxied = join(
-        &system,
-        "proxied",
-        &["--system-proxy", "http://127.0.0.1:9"],
-    )?;
+    let settings = ["--system-proxy=http://127.0.0.1:9", "--store-dirs=/"];
+    let proxied = join(&system, "proxied", &settings)?;
     system.deploy("group.yaml", &group("first"))?;
     system.deploy("shop.yaml", &shop(&mock("outdated")))?;
     // Only the edge with a proxy can use this version, and only while the key file exists.

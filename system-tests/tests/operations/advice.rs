@@ -38,14 +38,10 @@ fn advice_changes_no_exit_code_and_ends_when_it_is_followed() -> anyhow::Result<
 ";
     system.deploy("shop.yaml", &shop(careless))?;
     bundle(&system, "spare", &[])?;
-    let safe = [
-        "--trusted-proxies=",
-        "--store-dirs=",
-        "--discovery-token-urls=",
-        "--forwarded-headers=forwarded",
-    ];
-    join(&system, "careful", &safe)?;
-    join(&system, "careless", &["--trusted-proxies=0.0.0.0/0"])?;
+    system.ok(&["token", "create", "ci", "--role=viewer", "--ttl=1year"])?;
+    join(&system, "careful", &["--forwarded-headers=forwarded"])?;
+    let unsafe_settings = ["--trusted-proxies=0.0.0.0/0", "--tags=eu"];
+    join(&system, "careless", &unsafe_settings)?;
 
     let found = advice(&system)?;
     let followed = [
@@ -63,8 +59,6 @@ fn advice_changes_no_exit_code_and_ends_when_it_is_followed() -> anyhow::Result<
         ("JOIN_TOKEN_ANY_TAGS", ""),
         ("PROXIES_UNRESTRICTED", "careless"),
         ("FORWARDED_HEADERS_MISSING", "careless"),
-        ("STORE_FILES_UNRESTRICTED", "careless"),
-        ("TOKEN_FILES_UNRESTRICTED", "careless"),
     ];
     for (code, subject) in followed.into_iter().chain(others) {
         assert!(

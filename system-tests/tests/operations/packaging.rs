@@ -141,8 +141,9 @@ fn packaged_settings_are_valid() -> anyhow::Result<()> {
 }
 
 #[test]
-fn shipped_edges_restrict_token_files() -> anyhow::Result<()> {
-    ensure!(read("kubernetes/edge.yaml")?.contains("name: TIDEGATE_DISCOVERY_TOKEN_URLS"));
+fn the_packaged_edge_trusts_no_peer_and_restricts_files() -> anyhow::Result<()> {
+    // A written value would let an upgrade replace the earlier list unnoticed.
+    ensure!(!read("debian/edge.toml")?.contains("\ntrusted-proxies"));
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/debian/edge.toml");
     let settings = settings("tidegate-edge", &[], &["--config", file])?;
     for expected in [

@@ -63,6 +63,7 @@ fn a_deployment_fails_with_the_reference_and_the_reason() -> anyhow::Result<()> 
         [[secret-providers]]
         type = 'env'
         prefix = 'CARGO_'
+        allow = [{paths = ['/']}]
         environments = ['production']",
     )?;
     files.set(
@@ -110,7 +111,7 @@ fn a_deployment_fails_with_the_reference_and_the_reason() -> anyhow::Result<()> 
 #[test]
 fn a_key_that_was_just_added_is_found_without_waiting_for_a_poll() -> anyhow::Result<()> {
     let directory = tempfile::tempdir()?;
-    let settings = "[[secret-providers]]\ntype = 'file'\npoll-interval = '1h'\ndirectory = ";
+    let settings = "[[secret-providers]]\ntype = 'file'\nallow = [{paths = ['/']}]\npoll-interval = '1h'\ndirectory = ";
     let files = SecretFiles::new(&format!("{settings}{:?}", directory.path()))?;
     let system = files.start_system()?;
     for (key, content) in [
@@ -139,6 +140,7 @@ fn a_provider_that_does_not_respond_delays_no_other_api() -> anyhow::Result<()> 
         type = 'vault'
         address = 'http://{}'
         timeout = '1h'
+        allow = [{{paths = ['/']}}]
         auth = {{method = 'token', token = 'any'}}",
         silent.local_addr()?
     ))?;
@@ -159,7 +161,7 @@ fn a_provider_that_does_not_respond_delays_no_other_api() -> anyhow::Result<()> 
 }
 
 #[test]
-fn access_rules_confine_the_files_that_definitions_name() -> anyhow::Result<()> {
+fn store_dirs_confine_the_files_that_definitions_name() -> anyhow::Result<()> {
     let (allowed, other) = (tempfile::tempdir()?, tempfile::tempdir()?);
     let certificate = rcgen::generate_simple_self_signed(["shop".to_owned()])?;
     for directory in [&allowed, &other] {
@@ -174,14 +176,13 @@ fn access_rules_confine_the_files_that_definitions_name() -> anyhow::Result<()> 
         shop
     };
     let files = SecretFiles::new("allow = []")?;
-    let output = failed_deployment(&files.start_system()?, &shop(&outside))?;
-    assert!(output.contains("store-dirs"), "{output}");
-
     let providers = std::fs::read_to_string(files.edge_config())?;
     let settings = format!("store-dirs = [{:?}]\n{providers}", allowed.path());
     std::fs::write(files.edge_config(), settings)?;
     let system = files.start_system()?;
-    let output = failed_deployment(&system, &shop(&allowed.path().join("link.pem")))?;
-    assert!(output.contains("store-dirs"), "{output}");
+    for file in [outside, allowed.path().join("link.pem")] {
+        let output = failed_deployment(&system, &shop(&file))?;
+        assert!(output.contains("store-dirs"), "{output}");
+    }
     deploy(&system, &shop(&allowed.path().join("ca.pem")))
 }

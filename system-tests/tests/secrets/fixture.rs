@@ -12,7 +12,7 @@ use crate::definitions::TIDEGATE;
 pub(crate) struct SecretFiles(TempDir);
 
 impl SecretFiles {
-    /// `settings` follow those of the provider.
+    /// `settings` follow those of the provider. Unless they begin with its `allow`, every API may read every file.
     pub(crate) fn new(settings: &str) -> anyhow::Result<Self> {
         let files = Self(tempfile::tempdir()?);
         let directory = files.0.path().join("secrets");
@@ -20,7 +20,12 @@ impl SecretFiles {
         let provider = format!(
             "[[secret-providers]]\nid = 'files'\ntype = 'file'\npoll-interval = '100ms'\ndirectory = {directory:?}\n"
         );
-        fs::write(files.edge_config(), provider + settings)?;
+        let rules = if settings.starts_with("allow") {
+            ""
+        } else {
+            "allow = [{paths = ['/']}]\n"
+        };
+        fs::write(files.edge_config(), provider + rules + settings)?;
         Ok(files)
     }
 

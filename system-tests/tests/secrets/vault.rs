@@ -22,6 +22,7 @@ fn settings(vault: &Vault) -> anyhow::Result<SecretFiles> {
         address = '{}'
         poll-interval = '200ms'
         timeout = '60s'
+        allow = [{{paths = ['/']}}]
         auth = {{method = 'token', token = 'secret://files/vault-token'}}",
         vault.address()
     ))?;

@@ -61,7 +61,14 @@ fn check_release(commit: &str, level: u32) -> anyhow::Result<()> {
 fn check_caches(folder: &Path, level: u32) -> anyhow::Result<()> {
     let silent_node = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     let control = format!("--control=https://{}", silent_node.local_addr()?);
-    let start = |name, region| Edge::start(&TIDEGATE, folder, name, region, &[&control]);
+    let program = Path::new(&*TIDEGATE).with_file_name("tidegate-edge");
+    let unchanged = Process::start(&program, folder, "edge-1", &[&*control, "--edge-id=edge-1"])?;
+    eventually("the edge to ask for its proxies", TEST_TIMEOUT, || {
+        Ok(unchanged.log()?.contains("set --trusted-proxies"))
+    })?;
+    drop(unchanged);
+    let settings = [&*control, "--trusted-proxies="];
+    let start = |name, region| Edge::start(&TIDEGATE, folder, name, region, &settings);
     check_traffic(folder, &start("edge-1", "local")?, level)?;
     if level >= 7 {
         level_7::check_traffic(folder, &start(EU_EDGE, "eu")?)?;

@@ -218,6 +218,8 @@ impl Cluster {
             ("--http", format!("{address}:{HTTP_PORT}")),
             ("--technical", format!("{address}:{TECHNICAL_PORT}")),
             ("--access-log", "off".to_owned()),
+            // An upgraded edge does not start without it.
+            ("--trusted-proxies", String::new()),
         ]);
         if self.spec.has_regions {
             arguments.extend(flag_args([("--region", region_of(number).to_owned())]));

@@ -246,7 +246,9 @@ pub(super) fn start_edge(
         command.arg(format!("--tags={}", edge.tags));
     }
     add_default(&mut command, settings.as_deref(), LOOPBACK_WEBHOOKS);
-    add_default(&mut command, settings.as_deref(), FORWARDED_HEADERS);
+    for default in [FORWARDED_HEADERS, LOOPBACK_PROXIES, ALL_STORE_DIRS] {
+        add_default(&mut command, settings.as_deref(), default);
+    }
     Process::spawn(layout, &name, command, settings)
 }
 
@@ -260,6 +262,18 @@ struct DefaultSetting {
 const LOOPBACK_WEBHOOKS: DefaultSetting = DefaultSetting {
     name: "webhook-allowed-networks",
     value: "127.0.0.0/8,::1",
+};
+
+/// So that `curl` can play a proxy.
+const LOOPBACK_PROXIES: DefaultSetting = DefaultSetting {
+    name: "trusted-proxies",
+    value: "127.0.0.0/8,::1",
+};
+
+/// The author of the APIs is the user who runs the edge, and can read its files anyway.
+const ALL_STORE_DIRS: DefaultSetting = DefaultSetting {
+    name: "store-dirs",
+    value: "/",
 };
 
 /// The same as in the Debian package, the chart and the Kubernetes manifests.

@@ -23,7 +23,6 @@ use tidegate_model::{
     api::{DiscoveryConfiguration, DiscoverySource, KUBERNETES_DISCOVERY, KubernetesPort, Service},
     gateway::{BackendTls, ServiceTarget, Target, Upstream},
 };
-use tidegate_net::AddressRule;
 
 use super::{Endpoints, HttpEndpointFactory, PropagatedHeaders};
 
@@ -122,7 +121,6 @@ impl UpstreamSpec {
             read_timeout: time_limit(0),
             idle_timeout: IDLE_TIMEOUT,
             connections_max: CONNECTIONS_MAX,
-            addresses: AddressRule::NotLinkLocal,
             ..TargetOptions::new("", 0)
         };
         Ok(HttpEndpointFactory {

@@ -42,7 +42,7 @@ fn is_secure(forwarding: &Forwarding, request: &RequestParts, connection: &Conne
     let forwarded = request
         .headers
         .find_text(&name)
-        .filter(|_| forwarding.trusts_forwarded_from(connection.remote.ip()));
+        .filter(|_| forwarding.is_trusted_proxy(connection.remote.ip()));
     // In a chain of proxies the first value is the client's. Traefik writes `wss` for WebSocket.
     match forwarded.and_then(|schemes| schemes.split(',').next()) {
         Some(scheme) => ["https", "wss"]

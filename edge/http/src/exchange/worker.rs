@@ -27,6 +27,7 @@ use super::{
 use crate::{
     LiveConfig,
     compile::CompiledApi,
+    forwarded_headers::Origin,
     metrics::{ApiCounters, WorkerMetrics},
     request_id::RequestIds,
 };
@@ -173,9 +174,9 @@ impl HttpWorker {
         choose(self.ids.borrow_mut().generator())
     }
 
-    /// Returns the client address of a request from `peer`, and removes untrusted forwarded
+    /// Returns the origin of a request from `peer`, and removes untrusted forwarded
     /// headers.
-    pub(super) fn client(&self, request: &mut Headers, peer: IpAddr) -> IpAddr {
+    pub(super) fn client(&self, request: &mut Headers, peer: IpAddr) -> Origin {
         let forwarding = &self.context.settings.forwarding;
         if let Some(certificate) = &self.context.certificate_header
             && !forwarding.is_trusted_proxy(peer)

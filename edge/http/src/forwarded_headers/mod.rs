@@ -15,5 +15,5 @@ pub use self::{
     fields::ForwardedField,
     settings::{EndpointIds, Forwarding},
 };
-pub(crate) use self::{lookalikes::remove_shadowing, trailers::filter_trailers};
+pub(crate) use self::{lookalikes::remove_shadowing, settings::Origin, trailers::filter_trailers};
 pub(crate) use fields::Hop;

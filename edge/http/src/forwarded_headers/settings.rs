@@ -11,14 +11,23 @@ use super::{assertions, client, fields::ForwardedField, lookalikes};
 /// Settings for forwarded headers.
 #[derive(Debug, Clone, Default)]
 pub struct Forwarding {
-    /// Proxies whose forwarded headers are trusted. `None` takes addresses from loopback and private peers.
-    pub trusted: Option<TrustedProxies>,
+    /// Proxies whose forwarded headers are trusted.
+    pub trusted: TrustedProxies,
     /// Headers added to requests to endpoints.
     pub fields: Box<[ForwardedField]>,
     /// How to treat IDs in endpoints' responses.
     pub endpoint_ids: EndpointIds,
     /// IDs of the APIs that get the cookies of the console and the portal.
     pub console_apis: Box<[String]>,
+}
+
+/// Where a request comes from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Origin {
+    /// The nearest address that is not a trusted proxy.
+    pub(crate) address: IpAddr,
+    /// Whether that is a private peer that forwards for another address, so probably an unlisted proxy.
+    pub(crate) is_client_unknown: bool,
 }
 
 /// How to treat request and transaction IDs in an endpoint's response.
@@ -60,42 +69,36 @@ impl EndpointIds {
 }
 
 impl Forwarding {
-    /// Whether the forwarded headers of `peer` are trusted.
-    #[must_use]
-    pub fn trusts_forwarded_from(&self, peer: IpAddr) -> bool {
-        let trusted = self.trusted.as_ref();
-        trusted.map_or_else(|| is_private(peer), |trusted| trusted.contains(peer))
-    }
-
     /// Whether any client can claim any address.
     #[must_use]
     pub fn trusts_all(&self) -> bool {
-        self.trusted
-            .as_ref()
-            .is_some_and(TrustedProxies::contains_all)
+        self.trusted.contains_all()
     }
 
-    /// Whether `peer` is explicitly listed as a trusted proxy. Headers that authenticate clients
-    /// are accepted only from such peers.
+    /// Whether `peer` may report a client's address, certificate or user.
     pub(crate) fn is_trusted_proxy(&self, peer: IpAddr) -> bool {
-        let trusted = self.trusted.as_ref();
-        trusted.is_some_and(|trusted| trusted.contains(peer))
+        self.trusted.contains(peer)
     }
 
-    /// Returns the client address of a request from `peer`. Untrusted forwarded headers are
+    /// Returns the origin of a request from `peer`. Untrusted forwarded headers are
     /// removed, so that policies and endpoints cannot rely on them either.
-    pub(crate) fn client(&self, request: &mut Headers, peer: IpAddr) -> IpAddr {
-        if self.trusts_forwarded_from(peer) {
-            return client::last_untrusted(|hop| self.trusts_forwarded_from(hop), request, peer);
+    pub(crate) fn client(&self, request: &mut Headers, peer: IpAddr) -> Origin {
+        if self.is_trusted_proxy(peer) {
+            return Origin {
+                address: client::last_untrusted(|hop| self.is_trusted_proxy(hop), request, peer),
+                is_client_unknown: false,
+            };
         }
-        assertions::remove(request);
-        peer
+        let named_client = assertions::remove(request);
+        Origin {
+            address: peer,
+            is_client_unknown: named_client && is_private(peer),
+        }
     }
 
     /// Removes headers whose unusual name imitates another header of the request, a proxy's header or
     /// `certificate_header`. Returns the unusual names that remain.
     pub(crate) fn remove_lookalikes(
-        &self,
         request: &mut Headers,
         certificate_header: Option<&HeaderName>,
     ) -> Vec<HeaderName> {
@@ -105,9 +108,7 @@ impl Forwarding {
                 return !name.eq_ignore_ascii_case(certificate);
             }
             // A trusted proxy replaces the usual spelling only, and passes the client's other ones on.
-            self.trusted.is_some()
-                && is_proxy_assertion(name)
-                && !assertions::has_several_spellings(name)
+            is_proxy_assertion(name) && !assertions::has_several_spellings(name)
         })
     }
 }

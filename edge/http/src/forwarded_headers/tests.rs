@@ -16,7 +16,7 @@ fn headers(fields: &[(&'static str, &str)]) -> Headers {
 
 fn trusting(proxies: &str) -> Forwarding {
     Forwarding {
-        trusted: Some(proxies.parse().unwrap()),
+        trusted: proxies.parse().unwrap(),
         ..Forwarding::default()
     }
 }
@@ -26,7 +26,26 @@ fn ip(text: &str) -> IpAddr {
 }
 
 #[test]
-fn by_default_only_a_private_peer_reports_an_address() {
+fn an_unlisted_private_peer_that_forwards_hides_its_client() {
+    for (peer, name, is_unknown) in [
+        ("10.0.0.1", "x-forwarded-for", true),
+        ("::ffff:127.0.0.1", "x-forwarded-for", true),
+        ("fd00::1", "forwarded", true),
+        ("10.0.0.1", "x-forwarded-user", false),
+        ("198.51.100.7", "x-forwarded-for", false),
+    ] {
+        for forwarding in [Forwarding::default(), trusting("10.9.9.9")] {
+            let mut request = headers(&[(name, "192.0.2.1")]);
+            let origin = forwarding.client(&mut request, ip(peer));
+            assert_eq!(origin.address, ip(peer));
+            assert_eq!(origin.is_client_unknown, is_unknown, "{peer} {name}");
+            assert!(request.has_no_fields());
+        }
+    }
+}
+
+#[test]
+fn only_a_listed_peer_reports_an_address() {
     for (value, expected) in [
         (None, "10.0.0.1"),
         (Some("192.0.2.1"), "192.0.2.1"),
@@ -40,10 +59,12 @@ fn by_default_only_a_private_peer_reports_an_address() {
             .map(|value| ("x-forwarded-for", value))
             .into_iter()
             .collect();
-        let address = Forwarding::default().client(&mut headers(&fields), ip("10.0.0.1"));
-        assert_eq!(address, ip(expected), "{value:?}");
+        let forwarding = trusting("10.0.0.0/8");
+        let origin = forwarding.client(&mut headers(&fields), ip("10.0.0.1"));
+        assert_eq!(origin.address, ip(expected), "{value:?}");
+        assert!(!origin.is_client_unknown);
         let (mut forged, public) = (headers(&fields), ip("198.51.100.7"));
-        assert_eq!(Forwarding::default().client(&mut forged, public), public);
+        assert_eq!(forwarding.client(&mut forged, public).address, public);
         assert!(forged.has_no_fields());
     }
 }
@@ -87,8 +108,8 @@ fn the_nearest_address_that_is_no_trusted_proxy_is_the_client() {
             "198.51.100.7",
         ),
     ] {
-        let address = forwarding.client(&mut headers(fields), ip("::ffff:10.0.0.1"));
-        assert_eq!(address.to_canonical(), ip(expected), "{fields:?}");
+        let origin = forwarding.client(&mut headers(fields), ip("::ffff:10.0.0.1"));
+        assert_eq!(origin.address.to_canonical(), ip(expected), "{fields:?}");
     }
 }
 
@@ -104,7 +125,7 @@ fn strips_forwarded_headers_from_untrusted_peers() {
     ]);
     let forwarding = trusting("10.0.0.0/8");
     assert_eq!(
-        forwarding.client(&mut request, ip("6.6.6.6")),
+        forwarding.client(&mut request, ip("6.6.6.6")).address,
         ip("6.6.6.6")
     );
     let mut left: Vec<&str> = request.keys().map(HeaderName::as_str).collect();

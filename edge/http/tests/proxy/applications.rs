@@ -36,7 +36,8 @@ fn a_redirect_to_the_target_leads_back_through_the_edge() {
             );
         }
     }
-    for edge in both_paths(&short(&json!({"path": "/shop", "target": url}))) {
+    let definition = short(&json!({"path": "/shop", "target": url}));
+    for edge in both_definitions(&definition).map(Edge::behind_proxy) {
         let response = get(
             edge.address,
             "/shop/items",
@@ -69,6 +70,7 @@ fn the_backend_learns_the_public_url_on_both_paths() {
     let upstream = Upstream::echo("a");
     for definition in both_definitions(&short(&json!({"target": upstream.url()}))) {
         let mut settings = WorkerSettings::default();
+        settings.forwarding.trusted = "127.0.0.1".parse().unwrap();
         let names = ["for", "proto", "host", "port"];
         settings.forwarding.fields = names
             .map(|name| format!("x-forwarded-{name}").parse().unwrap())

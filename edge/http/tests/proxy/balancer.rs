@@ -47,7 +47,7 @@ fn edge(
     let trusted: Option<TrustedProxies> = Some(balancers.parse().unwrap());
     let settings = WorkerSettings {
         forwarding: Forwarding {
-            trusted: trusted.clone(),
+            trusted: balancers.parse().unwrap(),
             fields: [ForwardedField::For].into(),
             ..Forwarding::default()
         },

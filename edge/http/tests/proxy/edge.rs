@@ -52,6 +52,14 @@ impl Edge {
         ))
     }
 
+    /// Serves one definition, and takes the test for a trusted proxy.
+    pub fn behind_proxy(definition: Value) -> Self {
+        let mut settings = WorkerSettings::default();
+        settings.forwarding.trusted = "127.0.0.1".parse().unwrap();
+        let configuration = snapshot(1, vec![object(definition)], Vec::new());
+        Self::with(&configuration, settings, None)
+    }
+
     /// Serves one definition that reads these values of [`secrets`].
     pub fn with_secrets(definition: Value, values: &[(&str, &str)]) -> Self {
         let api = object(definition);

@@ -397,7 +397,7 @@ fn a_certificate_in_a_field_counts_only_if_a_trusted_proxy_has_written_it() {
                 ..ServiceSettings::default()
             },
             forwarding: Forwarding {
-                trusted: trusted.map(|proxies| proxies.parse().unwrap()),
+                trusted: trusted.unwrap_or_default().parse().unwrap(),
                 ..Forwarding::default()
             },
             ..WorkerSettings::default()

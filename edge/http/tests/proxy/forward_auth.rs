@@ -34,7 +34,7 @@ fn only_a_listed_proxy_describes_the_client_to_the_service() {
         (Some("127.0.0.1"), true),
     ] {
         let mut settings = WorkerSettings::default();
-        settings.forwarding.trusted = proxies.map(|list| list.parse().unwrap());
+        settings.forwarding.trusted = proxies.unwrap_or_default().parse().unwrap();
         let edge = Edge::with(&snapshot, settings, None);
         let head = get(edge.address, "/", &claims).body;
         let passed = claims.map(|(name, value)| head.contains(&format!("{name}: {value}")));

@@ -83,10 +83,10 @@ fn forwarded_headers_need_trusted_proxy() {
             ],
             &["6.6.6.6"],
         ),
-        (None, &["x-client: 198.51.100.7"], &[]),
+        (None, &["x-client: 127.0.0.1"], &["6.6.6.6"]),
     ] {
         let forwarding = Forwarding {
-            trusted: trusted.map(|proxies| proxies.parse().unwrap()),
+            trusted: trusted.unwrap_or_default().parse().unwrap(),
             fields: [
                 ForwardedField::For,
                 ForwardedField::Proto,

@@ -27,7 +27,7 @@ type Fields<'a> = &'a [(&'a str, &'a str)];
 
 fn trusting(proxies: &str) -> Forwarding {
     Forwarding {
-        trusted: Some(proxies.parse().unwrap()),
+        trusted: proxies.parse().unwrap(),
         ..Forwarding::default()
     }
 }
@@ -74,7 +74,7 @@ fn only_trusted_proxies_assert_addresses_and_identities() {
         for (forwarding, expected) in [
             (trusting("192.0.2.1"), [0, 0, 2]),
             (trusting("127.0.0.1"), [7, 0, 2]),
-            (Forwarding::default(), [7, 2, 2]),
+            (Forwarding::default(), [0, 0, 2]),
         ] {
             let edge = edge(definition.clone(), forwarding);
             for seen in forwarded(&edge, &fields) {

@@ -10,7 +10,7 @@ fn redirecting(port: u16, proxies: &str, upstream: &Upstream) -> Edge {
         https_redirect_port: Some(port),
         ..WorkerSettings::default()
     };
-    settings.forwarding.trusted = Some(proxies.parse().unwrap());
+    settings.forwarding.trusted = proxies.parse().unwrap();
     let apis = vec![object(api("a", "/", &[&upstream.url()]))];
     Edge::with(&snapshot(1, apis, vec![]), settings, None)
 }

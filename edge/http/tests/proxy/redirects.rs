@@ -87,7 +87,7 @@ fn client_cannot_choose_redirect_target() {
     let mut definition = following(&upstream.url());
     let shared = &mut definition["endpointGroups"][0]["sharedConfiguration"];
     shared["http"]["propagateClientHost"] = json!(true);
-    let edge = Edge::serving(vec![definition]);
+    let edge = Edge::behind_proxy(definition);
     let host = inner.address.to_string();
     for name in ["Host", "X-Forwarded-Host"] {
         let response = get(edge.address, "/x", &[(name, host.as_str())]);

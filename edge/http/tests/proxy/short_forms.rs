@@ -198,9 +198,9 @@ fn each_flow_user_and_address_has_its_own_counter() {
     let flows = [("/search", "user"), ("/export", "user"), ("/login", "address"), ("/all", "api")]
         .map(|(path, per)| json!({"selectors": [{"path": path}], "rateLimit": format!("1/100000 hours per {per}")}));
     let plans = json!([token_plan("users", &json!({"requireSubscription": false}))]);
-    let edge = Edge::serving(vec![short(
+    let edge = Edge::behind_proxy(short(
         &json!({"target": upstream.url(), "plans": plans, "flows": flows}),
-    )]);
+    ));
     for (path, user, address, status) in [
         ("/search", "ada", "192.0.2.1", 200),
         ("/search", "ada", "192.0.2.2", 429),

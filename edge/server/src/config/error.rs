@@ -18,6 +18,11 @@ pub(crate) enum ConfigError {
         value: String,
         expected: &'static str,
     },
+    #[error(
+        "secret-providers[{0}].allow is needed: list the paths that APIs may read, or write \
+         `allow = [{{paths = [\"/\"]}}]` for all secrets, or `allow = []` for none"
+    )]
+    NoAccessRules(usize),
     #[error("--{name}: {cause}")]
     Unreadable {
         name: &'static str,

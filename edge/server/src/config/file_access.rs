@@ -1,4 +1,4 @@
-//! Which of the edge's files a definition may use.
+//! Which of the edge's files and secrets a definition may use.
 
 use std::path::PathBuf;
 
@@ -12,29 +12,21 @@ use super::{
 /// Discovery needs its CA certificate and token. It has no private key, and [`TokenRule`] protects the token.
 const POD_ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-/// Returns the directories that definitions may read; `None` for all. Access rules imply a restriction: an API could
-/// otherwise use the key with which the edge logs in to a provider.
-pub(super) fn store_dirs(raw: &RawConfig) -> Option<Vec<PathBuf>> {
-    let mut providers = raw.secret_providers.iter().flatten();
-    let has_rules = providers.any(|one| one.allow.is_some() || one.environments.is_some());
-    let listed = raw.store_dirs.as_deref().or(has_rules.then_some(""))?;
-    let listed = listed.split(',').map(str::trim);
-    let all = listed
+/// Returns the directories that definitions may read.
+pub(super) fn store_dirs(raw: &RawConfig) -> Vec<PathBuf> {
+    let listed = raw.store_dirs.as_deref().unwrap_or_default();
+    listed
+        .split(',')
+        .map(str::trim)
         .filter(|dir| !dir.is_empty())
-        .chain([POD_ACCOUNT_DIR]);
-    Some(all.map(PathBuf::from).collect())
+        .chain([POD_ACCOUNT_DIR])
+        .map(PathBuf::from)
+        .collect()
 }
 
-/// Restricts token files on an edge with secret providers, whose credentials are files that a definition could name.
+/// Returns the servers to which discovery may send a token file.
 pub(super) fn token_rule(raw: &RawConfig) -> Result<TokenRule, ConfigError> {
-    let has_providers = raw.secret_providers.iter().flatten().next().is_some();
-    let Some(urls) = raw
-        .discovery_token_urls
-        .as_deref()
-        .or(has_providers.then_some(""))
-    else {
-        return Ok(TokenRule::Any);
-    };
+    let urls = raw.discovery_token_urls.as_deref().unwrap_or_default();
     let urls = urls.split(',').map(str::trim).filter(|url| !url.is_empty());
     let urls = urls.map(|url| match url.split_once("://") {
         Some(("http" | "https", _)) => Ok(url.to_owned()),
@@ -47,8 +39,10 @@ pub(super) fn token_rule(raw: &RawConfig) -> Result<TokenRule, ConfigError> {
     Ok(TokenRule::Listed(urls.collect::<Result<_, _>>()?))
 }
 
-/// Whether every API can read all secrets of a provider.
-pub(super) fn has_open_provider(raw: &RawConfig) -> bool {
+/// Fails for a secret provider that does not say what APIs may read.
+pub(super) fn require_access_rules(raw: &RawConfig) -> Result<(), ConfigError> {
     let mut providers = raw.secret_providers.iter().flatten();
-    providers.any(|one| one.allow.is_none())
+    providers
+        .position(|provider| provider.allow.is_none())
+        .map_or(Ok(()), |index| Err(ConfigError::NoAccessRules(index)))
 }

@@ -22,8 +22,9 @@ use tidegate_telemetry::LogFormat;
 
 use super::{
     analytics::analytics,
+    changed_defaults::ChangedDefault,
     error::{ConfigError, invalid},
-    file_access::{has_open_provider, store_dirs, token_rule},
+    file_access::{require_access_rules, store_dirs, token_rule},
     listen::listen,
     raw::RawConfig,
     secrets::SettingSecrets,
@@ -62,7 +63,7 @@ impl Config {
         let listen = listen(raw)?;
         let forwarding = forwarding(raw)?;
         let (limits, analytics) = (limits(raw)?, analytics(raw)?);
-        let (token_rule, store_dirs) = (token_rule(raw)?, store_dirs(raw));
+        require_access_rules(raw)?;
         let counters = Counters {
             store: counter_store(&raw.rate_limit_store(), raw.rate_limit_redis.clone())?,
             shared_max: raw.rate_limit_counters(),
@@ -89,9 +90,9 @@ impl Config {
             counters,
             policy_settings,
             forwarding,
-            token_rule,
-            store_dirs,
-            has_open_provider: has_open_provider(raw),
+            token_rule: token_rule(raw)?,
+            store_dirs: store_dirs(raw),
+            changed_defaults: ChangedDefault::in_effect(raw),
             geoip_database: raw.geoip_database.clone(),
             outbound: outbound(raw)?,
             webhook_networks: raw
@@ -269,7 +270,8 @@ pub(super) fn forwarding(raw: &RawConfig) -> Result<Forwarding, ConfigError> {
     Ok(Forwarding {
         trusted: trusted
             .transpose()
-            .map_err(invalid_setting("trusted-proxies"))?,
+            .map_err(invalid_setting("trusted-proxies"))?
+            .unwrap_or_default(),
         fields: fields.map_err(invalid_setting("forwarded-headers"))?,
         endpoint_ids: raw
             .endpoint_ids()

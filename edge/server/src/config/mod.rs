@@ -1,6 +1,7 @@
 //! Edge settings, validated once at startup.
 
 mod analytics;
+mod changed_defaults;
 mod description;
 mod error;
 mod file_access;
@@ -17,6 +18,7 @@ mod unsafe_settings;
 
 pub(crate) use self::{
     analytics::AnalyticsSettings,
+    changed_defaults::ChangedDefault,
     description::describe,
     listen::{ClientAuth, Server, Tls},
     load::{CONTROL_MAX, is_control_url, log_format, merge},

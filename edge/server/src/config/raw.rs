@@ -123,7 +123,7 @@ settings! {
         /// Tenant whose endpoints this edge uses.
         #[arg(long, env = "TIDEGATE_TENANT")]
         tenant: String;
-        /// Lets policies call link-local addresses, where clouds serve the machine's credentials.
+        /// Lets endpoints and policies use link-local addresses, where clouds serve the machine's credentials.
         #[arg(long, env = "TIDEGATE_ALLOW_LINK_LOCAL", value_name = "BOOL")]
         allow_link_local: bool = false;
         /// Private networks that webhooks may call, comma-separated, such as `10.1.0.0/16`.
@@ -134,19 +134,17 @@ settings! {
         #[arg(long, env = "TIDEGATE_SYSTEM_PROXY", value_name = "URL", hide_env_values = true)]
         system_proxy: String => [Secret(|url| url.contains('@'))];
         /// URLs of Kubernetes API servers to which discovery may send a `tokenFile`, comma-separated, besides the edge's
-        /// own cluster. If unset: any server, or none on an edge with secret providers.
+        /// own cluster.
         #[arg(long, env = "TIDEGATE_DISCOVERY_TOKEN_URLS", value_name = "URLS")]
         discovery_token_urls: String => [List];
-        /// Directories in which definitions may name key stores, certificates and token files, comma-separated. If unset:
-        /// any, or none on an edge whose secret providers have access rules.
+        /// Directories in which definitions may name key stores, certificates and token files, comma-separated. If unset, none.
         #[arg(long, env = "TIDEGATE_STORE_DIRS", value_name = "DIRS")]
         store_dirs: String => [List];
         /// Country or city database in MaxMind's format, for the policy `geoip-filtering`. It is read again when it changes.
         #[arg(long, env = "TIDEGATE_GEOIP_DATABASE", value_name = "FILE")]
         geoip_database: PathBuf;
         /// Proxies whose `X-Forwarded-…` and `Forwarded` headers are trusted: addresses and networks,
-        /// comma-separated, or empty to trust none. If unset, loopback and private addresses may
-        /// report a client's address, but no certificate or user.
+        /// comma-separated. If unset or empty, no peer is trusted.
         #[arg(long, env = "TIDEGATE_TRUSTED_PROXIES", value_name = "NETWORKS")]
         trusted_proxies: String => [List];
         /// IDs of servers, such as `https,kafka`, behind load balancers that use the PROXY protocol,

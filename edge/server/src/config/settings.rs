@@ -15,8 +15,8 @@ use tidegate_model::Secret;
 use tidegate_net::AllowedNetworks;
 
 use super::{
-    analytics::AnalyticsSettings, error::ConfigError, listen::Listen, load::read,
-    secrets::SettingSecrets,
+    analytics::AnalyticsSettings, changed_defaults::ChangedDefault, error::ConfigError,
+    listen::Listen, load::read, secrets::SettingSecrets,
 };
 
 /// Validated settings.
@@ -36,10 +36,10 @@ pub(crate) struct Config {
     pub(crate) outbound: OutboundSettings,
     pub(crate) webhook_networks: AllowedNetworks,
     pub(crate) token_rule: TokenRule,
-    /// The directories whose files definitions may name; `None` for all.
-    pub(crate) store_dirs: Option<Vec<PathBuf>>,
-    /// Whether a secret provider has no access rules.
-    pub(crate) has_open_provider: bool,
+    /// The directories whose files definitions may name.
+    pub(crate) store_dirs: Vec<PathBuf>,
+    /// The settings that are not written, and allowed more in 0.4.0.
+    pub(crate) changed_defaults: Vec<ChangedDefault>,
     pub(crate) geoip_database: Option<PathBuf>,
     pub(crate) access_log: Option<AccessLogTarget>,
     pub(crate) access_log_sample_rate: SampleRate,
@@ -60,10 +60,7 @@ impl Config {
     /// The load balancers that use the PROXY protocol for a server, if it is behind some.
     pub(crate) fn balancers(&self, server: &str) -> Option<TrustedProxies> {
         let is_behind_balancer = self.listen.behind_balancers.contains(server);
-        self.forwarding
-            .trusted
-            .clone()
-            .filter(|_| is_behind_balancer)
+        is_behind_balancer.then(|| self.forwarding.trusted.clone())
     }
 
     /// Those of the TLS server and of the HTTPS ports of Gateways. Without that server, the ports also follow the plaintext one.

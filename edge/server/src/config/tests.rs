@@ -45,23 +45,39 @@ fn defaults_match_the_contract() {
 }
 
 #[test]
-fn secret_providers_or_a_list_restrict_discovery_tokens() {
+fn definitions_get_only_the_listed_files_and_token_servers() {
     use tidegate_edge_core::token_rule::TokenRule;
-    let rule = |urls: Option<&str>, providers| {
+    let rule = |urls: Option<&str>| {
         let settings = RawConfig {
             discovery_token_urls: urls.map(str::to_owned),
-            secret_providers: Some(vec![Default::default(); providers]),
             ..raw()
         };
         Config::check(&settings)
             .ok()
             .map(|config| config.token_rule)
     };
-    assert_eq!(rule(None, 0), Some(TokenRule::Any));
-    assert_eq!(rule(None, 1), Some(TokenRule::Listed([].into())));
+    assert_eq!(rule(None), Some(TokenRule::Listed([].into())));
     let listed = TokenRule::Listed(["https://a", "https://b"].map(str::to_owned).into());
-    assert_eq!(rule(Some("https://a, https://b"), 0), Some(listed));
-    assert_eq!(rule(Some("a:6443"), 1), None);
+    assert_eq!(rule(Some("https://a, https://b")), Some(listed));
+    assert_eq!(rule(Some("a:6443")), None);
+    let directories = Config::check(&raw()).unwrap().store_dirs;
+    assert!(matches!(&directories[..], [only] if only.ends_with("serviceaccount")));
+}
+
+#[test]
+fn every_secret_provider_needs_access_rules() {
+    let check = |providers: serde_json::Value| {
+        let settings = RawConfig {
+            secret_providers: serde_json::from_value(providers).unwrap(),
+            ..raw()
+        };
+        Config::check(&settings).map(drop)
+    };
+    check(serde_json::json!([{"allow": []}, {"allow": [{"paths": ["/"]}]}])).unwrap();
+    let error = check(serde_json::json!([{"allow": []}, {"environments": ["test"]}]));
+    let message = error.unwrap_err().to_string();
+    assert!(message.starts_with("secret-providers[1].allow"), "{message}");
+    assert!(message.contains(r#"[{paths = ["/"]}]"#), "{message}");
 }
 
 #[test]
@@ -148,7 +164,7 @@ fn validates_trusted_proxies_and_forwarded_headers() {
         Config::check(&settings).map(|config| config.forwarding)
     };
     let known = forwarding("10.0.0.0/8, ::1", "forwarded, via", "merge").unwrap();
-    assert!(known.trusted.is_some());
+    assert!(known.trusted.contains([10, 0, 0, 1].into()));
     assert_eq!(known.fields.len(), 2);
     for (proxies, fields, ids) in [
         ("proxy", "", "keep"),
@@ -157,7 +173,8 @@ fn validates_trusted_proxies_and_forwarded_headers() {
     ] {
         assert!(forwarding(proxies, fields, ids).is_err());
     }
-    assert!(Config::check(&raw()).unwrap().forwarding.trusted.is_none());
+    let default = Config::check(&raw()).unwrap().forwarding;
+    assert!(!default.trusted.contains([127, 0, 0, 1].into()));
 }
 
 #[test]

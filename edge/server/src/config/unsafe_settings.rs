@@ -1,6 +1,5 @@
 //! The settings that `doctor` advises against.
 
-use tidegate_edge_core::token_rule::TokenRule;
 use tidegate_net::AddressRule;
 use tidegate_proto::sync::v1::UnsafeSetting;
 
@@ -10,11 +9,6 @@ impl Config {
     /// Returns those that this edge has, for its node.
     pub(crate) fn unsafe_settings(&self) -> Vec<UnsafeSetting> {
         let all = [
-            self.store_dirs
-                .is_none()
-                .then_some(UnsafeSetting::AnyStoreFile),
-            (self.token_rule == TokenRule::Any).then_some(UnsafeSetting::AnyTokenServer),
-            self.has_open_provider.then_some(UnsafeSetting::AnySecret),
             self.forwarding
                 .trusts_all()
                 .then_some(UnsafeSetting::AnyProxy),

@@ -154,7 +154,7 @@ async fn a_certificate_in_a_secret_is_reloaded() -> Outcome {
         "https = '127.0.0.1:0'
         tls-cert = 'secret://file/tls:edge.pem'
         tls-key = 'secret://file/tls:edge.key'
-        secret-providers = [{{type = 'file', poll-interval = '100ms', directory = {:?}}}]",
+        secret-providers = [{{type = 'file', allow = [], poll-interval = '100ms', directory = {:?}}}]",
         directory.path()
     );
     fs::write(&config, settings)?;

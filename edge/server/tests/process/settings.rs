@@ -93,6 +93,7 @@ allow = [{paths = 'shop', apis = 'shop'}]
 [[secret-providers]]
 type = 'vault'
 address = 'http://127.0.0.1:1'
+allow = [{paths = '/'}]
 auth = {method = 'token', token = 'inline-token'}
 ";
 

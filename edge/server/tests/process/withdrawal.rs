@@ -51,7 +51,7 @@ impl Cluster {
         Edge::start_with(
             self.directory.path(),
             self.node.address,
-            &["--stable-after", stable_after],
+            &["--stable-after", stable_after, "--store-dirs=/"],
         )
         .await
     }

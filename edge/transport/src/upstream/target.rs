@@ -128,7 +128,7 @@ impl TargetOptions {
             connections_max: 100,
             wait_max: Duration::from_secs(20),
             proxy: None,
-            addresses: AddressRule::Any,
+            addresses: AddressRule::for_endpoints(),
             http2: Http2Options::default(),
         }
     }
@@ -338,6 +338,12 @@ pub fn retarget(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_target_is_not_link_local_by_default() {
+        let options = TargetOptions::new("shop.test", 80);
+        assert_eq!(options.addresses, AddressRule::NotLinkLocal);
+    }
 
     #[test]
     fn equal_options_share_a_target_and_different_ones_do_not() {

@@ -66,8 +66,6 @@ pub struct StepReport {
     pub caller: CallerUse,
     /// The declared protection, unless the configuration changes it.
     pub protection: Protection,
-    /// Whether the step sends `remote_address` to a service that may decide by it.
-    pub sends_client_address: bool,
     /// Whether the step chooses another method for the endpoint.
     pub overrides_method: bool,
     /// Whether the step sets an attribute whose name it computes, which may be that of the method.

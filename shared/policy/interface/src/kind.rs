@@ -340,7 +340,6 @@ impl<P: PolicyKind> RegisteredPolicy for P {
             notices: Vec::new(),
             caller: P::DECLARATION.caller,
             protection: P::DECLARATION.protection,
-            sends_client_address: false,
             overrides_method: false,
             computes_attribute_name: false,
             checks_only_client_method: false,

@@ -1,4 +1,4 @@
-//! Finds all APIs that rely on the client address, without reading each.
+//! Finds all APIs that locate the client address, without reading each.
 
 use std::collections::BTreeSet;
 

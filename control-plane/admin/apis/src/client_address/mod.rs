@@ -1,4 +1,4 @@
-//! Warns about deployments that rely on the client address while an edge lets any client forge it, or cannot locate it.
+//! Warns about deployments that locate the client address while an edge has no GeoIP database.
 
 mod index;
 mod scan;
@@ -6,5 +6,5 @@ mod warning;
 
 pub use self::{
     index::exposed_apis,
-    warning::{ClientAddressUse, GEOIP_REMEDY, REMEDY, warnings},
+    warning::{ClientAddressUse, GEOIP_REMEDY, warnings},
 };

@@ -1,4 +1,4 @@
-//! The deployment warnings about a client address that can be spoofed, or cannot be located.
+//! The deployment warning about a client address that cannot be located.
 
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, entitlement::Entitlement, lookup, render};
@@ -12,18 +12,12 @@ use tidegate_state::{EnvironmentId, RolloutSubject, StateReader, query};
 
 use super::scan;
 
-/// Remedy of `doctor` for an edge that trusts every client.
-pub const REMEDY: &str =
-    "set --trusted-proxies on the edges to the networks of your proxies, or to \"\" without any";
 /// Remedy of `doctor` for an edge that cannot locate addresses.
 pub const GEOIP_REMEDY: &str = "set --geoip-database on the edges";
 
-/// A deployed API or asset that relies on the client address.
+/// A deployed API or asset that locates the client address.
 #[derive(Debug)]
 pub struct ClientAddressUse {
-    /// The first feature that relies on it, such as `ip-filtering`.
-    feature: String,
-    needs_geoip: bool,
     entitlement: Entitlement,
 }
 
@@ -55,24 +49,15 @@ impl ClientAddressUse {
         Self::find(state, environment, kind, &result.id)
     }
 
-    /// Returns whether clients of `edge` can forge the address.
-    pub fn is_exposed_on(&self, edge: &PeerEdge) -> bool {
-        edge.connected && edge.trusts_all_clients && self.entitlement.includes(edge)
-    }
-
     /// Returns whether its requests fail on `edge` for lack of a database.
     pub fn lacks_geoip_on(&self, edge: &PeerEdge) -> bool {
-        self.needs_geoip
-            && edge.connected
-            && edge.lacks_geoip_database
-            && self.entitlement.includes(edge)
+        edge.connected && edge.lacks_geoip_database && self.entitlement.includes(edge)
     }
 }
 
 /// What a deployed object itself says about its use of the client address.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Profile {
-    feature: Option<String>,
     needs_geoip: bool,
     /// The IDs of the shared policy groups that it runs.
     groups: Vec<String>,
@@ -80,7 +65,7 @@ pub(super) struct Profile {
 }
 
 impl Profile {
-    /// Returns `None` for an object that cannot rely on the address, whatever any group does.
+    /// Returns `None` for an object that cannot locate the address, whatever any group does.
     pub(super) fn read(
         state: &dyn StateReader,
         environment: &EnvironmentId,
@@ -98,17 +83,16 @@ impl Profile {
         let object: Value = serde_json::from_slice(&object).unwrap_or_default();
         let deployed = DeployedObject::of(&object);
         let definition = deployed.definition;
-        if !scan::is_http(definition) || deployed.started == Some(false) {
+        if deployed.started == Some(false) {
             return Ok(None);
         }
-        let feature = scan::first_use(definition);
+        let needs_geoip = scan::needs_geoip(definition);
         let groups = deployed.groups.as_object().into_iter().flatten();
         let groups: Vec<_> = groups
             .filter_map(|(_, id)| id.as_str().map(str::to_owned))
             .collect();
-        Ok((feature.is_some() || !groups.is_empty()).then(|| Self {
-            feature,
-            needs_geoip: scan::needs_geoip(definition),
+        Ok((needs_geoip || !groups.is_empty()).then(|| Self {
+            needs_geoip,
             groups,
             entitlement: Entitlement::new(environment, live.value),
         }))
@@ -120,17 +104,12 @@ impl Profile {
         state: &dyn StateReader,
         environment: &EnvironmentId,
     ) -> Result<Option<ClientAddressUse>, AdminError> {
-        let (mut feature, mut needs_geoip) = (self.feature.clone(), self.needs_geoip);
+        let mut needs_geoip = self.needs_geoip;
         for group in &self.groups {
             let kind = AssetKind::SharedPolicyGroup.as_str();
-            if let Some(usage) = ClientAddressUse::find(state, environment, kind, group)? {
-                feature.get_or_insert(usage.feature);
-                needs_geoip |= usage.needs_geoip;
-            }
+            needs_geoip |= ClientAddressUse::find(state, environment, kind, group)?.is_some();
         }
-        Ok(feature.map(|feature| ClientAddressUse {
-            feature,
-            needs_geoip,
+        Ok(needs_geoip.then(|| ClientAddressUse {
             entitlement: self.entitlement.clone(),
         }))
     }
@@ -141,38 +120,18 @@ pub async fn warnings(edges: &EdgeDirectory, usage: Option<ClientAddressUse>) ->
     let Some(usage) = usage else {
         return Vec::new();
     };
-    let mut notices = Vec::new();
-    if let Some(edges) = name_edges(edges, &usage, ClientAddressUse::is_exposed_on).await {
-        let message = format!(
-            "{} relies on the client address, which any client can forge with X-Forwarded-For on {edges}",
-            usage.feature
-        );
-        notices.push(tidegate_model::Notice::new(
-            NoticeCode::ClientAddressUntrusted,
-            "",
-            message,
-        ));
-    }
-    if usage.needs_geoip
-        && let Some(edges) = name_edges(edges, &usage, ClientAddressUse::lacks_geoip_on).await
-    {
-        let message = format!("a step needs a GeoIP database, so its requests get 503 on {edges}");
-        notices.push(tidegate_model::Notice::new(
-            NoticeCode::GeoipDatabaseMissing,
-            "",
-            message,
-        ));
-    }
-    notices.iter().map(render::notice).collect()
+    let Some(edges) = name_edges(edges, &usage).await else {
+        return Vec::new();
+    };
+    let message = format!("a step needs a GeoIP database, so its requests get 503 on {edges}");
+    let notice = tidegate_model::Notice::new(NoticeCode::GeoipDatabaseMissing, "", message);
+    vec![render::notice(&notice)]
 }
 
-async fn name_edges(
-    edges: &EdgeDirectory,
-    usage: &ClientAddressUse,
-    is_affected: fn(&ClientAddressUse, &PeerEdge) -> bool,
-) -> Option<String> {
-    let found = edges.filter_map(|edge| is_affected(usage, edge).then(|| edge.edge_id.clone()));
-    let found = found.await;
+async fn name_edges(edges: &EdgeDirectory, usage: &ClientAddressUse) -> Option<String> {
+    let found = edges
+        .filter_map(|edge| usage.lacks_geoip_on(edge).then(|| edge.edge_id.clone()))
+        .await;
     let first = found.iter().min()?;
     Some(match found.len() - 1 {
         0 => format!("edge {first}"),

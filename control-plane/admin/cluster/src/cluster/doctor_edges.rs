@@ -95,18 +95,11 @@ pub(super) fn client_addresses(
     found: &mut Vec<Finding>,
 ) -> CheckResult {
     let (state, edges) = (context.state, context.edges);
-    let trusting = edges.iter().filter(|edge| edge.trusts_all_clients);
-    found.extend(warning(
-        FindingCode::ClientAddressUntrusted,
-        "edges accept X-Forwarded-For from any client, and these rely on the client address",
-        exposed(state, trusting, ClientAddressUse::is_exposed_on)?,
-        client_address::REMEDY,
-    ));
     let lacking = edges.iter().filter(|edge| edge.lacks_geoip_database);
     found.extend(warning(
         FindingCode::GeoipDatabaseMissing,
         "edges without a GeoIP database respond 503 for",
-        exposed(state, lacking, ClientAddressUse::lacks_geoip_on)?,
+        exposed(state, lacking)?,
         client_address::GEOIP_REMEDY,
     ));
     Ok(())
@@ -142,11 +135,10 @@ pub(super) fn listener_certificates(
     Ok(())
 }
 
-/// Lists the APIs and organisations whose use of the client address `is_affected` on one of `edges`.
+/// Lists the APIs and organisations that need a GeoIP database on one of `edges`.
 fn exposed<'a>(
     state: &dyn StateReader,
     edges: impl Iterator<Item = &'a PeerEdge>,
-    is_affected: fn(&ClientAddressUse, &PeerEdge) -> bool,
 ) -> Result<Vec<String>, AdminError> {
     // One edge represents all edges with the same view.
     let mut views = BTreeMap::<&str, BTreeMap<&str, &PeerEdge>>::new();
@@ -158,7 +150,7 @@ fn exposed<'a>(
     for (environment, edges) in views {
         let environment = &EnvironmentId::unchecked(environment);
         let is_exposed =
-            |used: ClientAddressUse| edges.values().any(|edge| is_affected(&used, edge));
+            |used: ClientAddressUse| edges.values().any(|edge| used.lacks_geoip_on(edge));
         let apis = client_address::exposed_apis(state, environment, is_exposed)?;
         exposed.extend(apis.iter().map(|name| format!("api {name:?}")));
         let mut objects = Vec::new();

@@ -78,7 +78,7 @@ pub(super) struct CorrelationHeaders {
 impl CorrelationHeaders {
     fn of(worker: &HttpWorker, headers: &mut Headers, connection: &ConnectionInfo) -> Self {
         let ids = TransactionIds::of(headers, &worker.ids);
-        let address = worker.client(headers, connection.remote.ip());
+        let address = worker.client(headers, connection.remote.ip()).address;
         let mut clients = worker.clients.borrow_mut();
         let anonymous = clients.get(address).identifier.clone();
         let supplied = headers.find_value(&CLIENT_IDENTIFIER);

@@ -23,6 +23,7 @@ use crate::{
         worker::{Arrival, HttpWorker},
         worker_snapshot::Route,
     },
+    forwarded_headers::Forwarding,
 };
 
 /// Runs one request from arrival to response.
@@ -81,12 +82,13 @@ impl<'s> RequestPipeline<'s> {
         info.version = parts.version;
         let forwarding = &worker.context.settings.forwarding;
         let peer = connection.remote.ip();
-        info.remote_address = worker.client(&mut parts.headers, peer);
+        let origin = worker.client(&mut parts.headers, peer);
+        info.remote_address = origin.address;
+        info.is_client_unknown = origin.is_client_unknown;
         if parts.has_unusual_names {
             let certificate = worker.context.certificate_header.as_ref();
-            info.unusual_names = forwarding.remove_lookalikes(&mut parts.headers, certificate);
+            info.unusual_names = Forwarding::remove_lookalikes(&mut parts.headers, certificate);
         }
-        info.peer_address = peer;
         info.is_from_trusted_proxy = forwarding.is_trusted_proxy(peer);
         info.local_address = connection.local;
         info.timestamp_ms = arrival.timestamp_ms;

@@ -49,14 +49,10 @@ impl RequestSpans {
         let server = match &extracted.caller {
             None => tracer.start(name, SpanKind::Server),
             Some(caller) => {
-                let settings = &context.settings;
-                // Without trusted proxies, any client in a private network can name its own address.
-                let client = match settings.forwarding.trusted {
-                    Some(_) => request.remote_address,
-                    None => connection.remote.ip(),
-                };
-                let trusted = settings.trusted_tracing_clients.as_ref();
-                let is_trusted = trusted.is_none_or(|trusted| trusted.contains(client));
+                let trusted = context.settings.trusted_tracing_clients.as_ref();
+                let is_trusted = trusted.is_none_or(|trusted| {
+                    !request.is_client_unknown && trusted.contains(request.remote_address)
+                });
                 tracer.resume(name, SpanKind::Server, caller, is_trusted)
             }
         };

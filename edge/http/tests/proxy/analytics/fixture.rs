@@ -11,6 +11,7 @@ use crate::edge::Edge;
 
 pub fn settings(received: &Received) -> WorkerSettings {
     let mut settings = WorkerSettings::default();
+    settings.forwarding.trusted = "127.0.0.1".parse().unwrap();
     settings.services.analytics = Some(received.collector());
     settings
 }

@@ -107,9 +107,8 @@ impl RabbitMq {
         let runtime = runtime::current(shares, purpose);
         // Opened here, because the library would do it on its own thread, where nothing cancels it.
         let opening = async {
-            let addresses: Vec<_> = tokio::net::lookup_host((server.host.as_str(), server.port))
-                .await?
-                .collect();
+            let addresses =
+                tidegate_edge_transport::io::endpoint_addresses(&server.host, server.port).await?;
             let stream = AsyncTcpStream::connect(&runtime, addresses).await?;
             match &server.tls {
                 Some(tls) => {

@@ -77,8 +77,6 @@ codes! {
             => "Free some space, or remove the cause of their `CACHE` alarm.",
         ObjectsRejected = "OBJECTS_REFUSED": "Edges have rejected objects."
             => "Find the reason with `tidegate edges describe`.",
-        ClientAddressUntrusted = "CLIENT_ADDRESS_UNTRUSTED": "APIs rely on the client address, but edges accept `X-Forwarded-For` from any client."
-            => "Configure the trusted proxies of the edges.",
         GeoipDatabaseMissing = "GEOIP_DATABASE_MISSING": "APIs need a GeoIP database, and edges that serve them have none."
             => "Set `--geoip-database` on the edges.",
         ListenerCertificateExpiry = "LISTENER_CERTIFICATE_ENDS": "A certificate file of an edge expires soon or has expired."
@@ -147,7 +145,7 @@ codes! {
             => "Schedule `tidegate cluster backup --encrypt-to RECIPIENT`, and store `cluster.key` apart from the backups.",
         TokenLongLived = "TOKEN_LONG_LIVED": "Tokens of operators or joining nodes are valid for more than 90 further days."
             => "Create tokens with a shorter `--ttl`, revoke these, and set `token-max-ttl`.",
-        JoinTokenAnyTags = "JOIN_TOKEN_ANY_TAGS": "Join tokens let an edge claim any sharding tag."
+        JoinTokenAnyTags = "JOIN_TOKEN_ANY_TAGS": "Edges use sharding tags, and join tokens let an edge claim any."
             => "Create them with `--tags`, and revoke these.",
         JoinTokenOfRevokedEdge = "JOIN_TOKEN_OF_REVOKED_EDGE": "The join token of a revoked edge can admit further edges."
             => "If the edge was compromised, run `tidegate token revoke ID`.",
@@ -165,13 +163,7 @@ codes! {
             => "Set `forwarded-headers`.",
         TechnicalPortExposed = "TECHNICAL_PORT_EXPOSED": "The unauthenticated technical port listens on all addresses, or on a public one."
             => "Set `technical` to a private address, unless a firewall or a network policy protects it.",
-        StoreFilesUnrestricted = "STORE_FILES_UNRESTRICTED": "Definitions can use any key file of an edge."
-            => "Set `store-dirs` on the edges.",
-        TokenFilesUnrestricted = "TOKEN_FILES_UNRESTRICTED": "Definitions can send a token file of an edge to any server."
-            => "Set `discovery-token-urls`, if only to an empty list.",
-        SecretsUnrestricted = "SECRETS_UNRESTRICTED": "Every API can read all secrets of a provider."
-            => "Give each secret provider `allow` rules.",
-        LinkLocalAllowed = "LINK_LOCAL_ALLOWED": "Policies or dynamic values may call link-local addresses, where clouds serve a machine's credentials."
+        LinkLocalAllowed = "LINK_LOCAL_ALLOWED": "Endpoints, policies or dynamic values may call link-local addresses, where clouds serve a machine's credentials."
             => "Remove `allow-link-local`.",
         UpstreamPlaintext = "UPSTREAM_PLAINTEXT": "APIs call other hosts over plain HTTP."
             => "Use `https` targets, unless the network encrypts the traffic.",

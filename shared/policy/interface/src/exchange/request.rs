@@ -47,8 +47,8 @@ pub struct ExchangeRequest {
     pub trailer_rules: Option<Box<TrailerRules>>,
     /// Address of the client, from `X-Forwarded-For` where that is trusted.
     pub remote_address: IpAddr,
-    /// Address of the HTTP connection's peer, which no header changes.
-    pub peer_address: IpAddr,
+    /// Whether `remote_address` is that of an unlisted proxy. A rule that decides by the address must then deny.
+    pub is_client_unknown: bool,
     /// Whether the request came from a trusted proxy, whose claims about the client are accepted.
     pub is_from_trusted_proxy: bool,
     /// Address the request arrived at.
@@ -77,6 +77,10 @@ pub struct ExchangeRequest {
 }
 
 impl ExchangeRequest {
+    /// The cause to record for a request that is denied because [its client is unknown](Self::is_client_unknown).
+    pub const UNKNOWN_CLIENT: &'static str =
+        "the client is unknown: a private peer sent X-Forwarded-For, and is not in --trusted-proxies";
+
     /// Creates a request for `target` below `context_path`, with defaults for everything else.
     #[must_use]
     pub fn new(method: Method, target: PathAndQuery, context_path: Arc<str>) -> Self {
@@ -94,7 +98,7 @@ impl ExchangeRequest {
             unusual_names: Vec::new(),
             trailer_rules: None,
             remote_address: IpAddr::from([127, 0, 0, 1]),
-            peer_address: IpAddr::from([127, 0, 0, 1]),
+            is_client_unknown: false,
             is_from_trusted_proxy: false,
             local_address: SocketAddr::from(([127, 0, 0, 1], 0)),
             timestamp_ms: 0,

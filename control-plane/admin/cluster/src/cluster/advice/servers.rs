@@ -72,10 +72,11 @@ pub(super) fn of_edge(edge: &PeerEdge) -> Vec<FindingCode> {
 
 fn code(setting: UnsafeSetting) -> Option<FindingCode> {
     Some(match setting {
-        UnsafeSetting::Unspecified => return None,
-        UnsafeSetting::AnyStoreFile => FindingCode::StoreFilesUnrestricted,
-        UnsafeSetting::AnyTokenServer => FindingCode::TokenFilesUnrestricted,
-        UnsafeSetting::AnySecret => FindingCode::SecretsUnrestricted,
+        // Only edges of 0.4.0 report the last three.
+        UnsafeSetting::Unspecified
+        | UnsafeSetting::AnyStoreFile
+        | UnsafeSetting::AnyTokenServer
+        | UnsafeSetting::AnySecret => return None,
         UnsafeSetting::AnyProxy => FindingCode::ProxiesUnrestricted,
         UnsafeSetting::NoForwardedHeaders => FindingCode::ForwardedHeadersMissing,
         UnsafeSetting::LinkLocal => FindingCode::LinkLocalAllowed,

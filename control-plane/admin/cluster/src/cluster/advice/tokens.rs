@@ -10,7 +10,10 @@ use tidegate_state::{Role, StateReader, TokenRecord, query};
 
 const VALIDITY_MAX_MS: u64 = 90 * 24 * 60 * 60 * 1000;
 
-/// Returns each code with the token that it applies to.
+/// Returns each code with the token that it applies to./// The first admin token does not expire, so that operators and the chart's setup job keep their access.
+/// `ADMIN_TOKEN_ON_NODE` covers where it is stored.
+const FIRST_TOKEN_NAME: &str = "admin";
+
 pub(super) fn check(
     state: &dyn StateReader,
     edges: &[PeerEdge],
@@ -25,12 +28,15 @@ pub(super) fn check(
         let revoked = identity.filter(|identity| identity.value.revoked_ms.is_some());
         of_revoked.extend(revoked.map(|identity| identity.value.token_id));
     }
+    // Without tags, a token that is limited to some would protect nothing.
+    let uses_tags = edges.iter().any(|edge| !edge.tags.is_empty());
     let (mut found, mut after) = (Vec::new(), None::<String>);
     loop {
         let page = query::tokens(state, after.as_deref(), query::PAGE_MAX)?;
         for token in page.items.iter().map(|token| &token.value) {
             // The name of a user's token is not for everyone who may run `doctor`.
-            let code = judge(token, of_revoked.contains(&token.id), now_ms);
+            let code = judge(token, of_revoked.contains(&token.id), now_ms)
+                .filter(|code| uses_tags || *code != FindingCode::JoinTokenAnyTags);
             found.extend(code.map(|code| (code, token.id.clone())));
         }
         after = page.next;
@@ -45,7 +51,8 @@ fn judge(token: &TokenRecord, has_revoked_edge: bool, now_ms: u64) -> Option<Fin
     if left_ms == 0 || token.uses_left == Some(0) {
         None
     } else if token.role != i32::from(Role::Edge) {
-        (left_ms > VALIDITY_MAX_MS).then_some(FindingCode::TokenLongLived)
+        let is_first = token.name == FIRST_TOKEN_NAME && token.expires_ms.is_none();
+        (left_ms > VALIDITY_MAX_MS && !is_first).then_some(FindingCode::TokenLongLived)
     } else if has_revoked_edge {
         Some(FindingCode::JoinTokenOfRevokedEdge)
     } else {
@@ -82,5 +89,15 @@ mod tests {
             };
             assert_eq!(judge(&token, false, 1), expected, "{token:?}");
         }
+    }
+
+    #[test]
+    fn the_first_admin_token_need_not_expire() {
+        let token = TokenRecord {
+            name: FIRST_TOKEN_NAME.to_owned(),
+            role: Role::Admin.into(),
+            ..TokenRecord::default()
+        };
+        assert_eq!(judge(&token, false, 1), None);
     }
 }

@@ -189,14 +189,7 @@ impl AuthStep {
                 None => request.path.raw().to_owned(),
             },
             body: self.body(request)?,
-            // `http` and `grpc` follow the edge's default. Behind an unlisted proxy, their services would otherwise see
-            // its private address for every client.
-            address: match self.service {
-                Service::ForwardAuth { .. } if !request.is_from_trusted_proxy => {
-                    request.peer_address
-                }
-                _ => request.remote_address,
-            },
+            address: request.remote_address,
         };
         let decision = self.call(&checked, services).await?;
         if let (Decision::Allow(_), Some(method)) = (&decision, &overridden) {

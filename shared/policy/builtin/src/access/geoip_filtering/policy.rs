@@ -4,7 +4,7 @@ use http::StatusCode;
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    Declaration, Exchange, Failure, Location, Phase, PolicyKind, Progress, Protection,
+    Declaration, Exchange, ExchangeRequest, Failure, Location, Phase, PolicyKind, Progress, Protection,
     Requirements, Services,
 };
 
@@ -120,7 +120,11 @@ impl AsyncPolicy for Filter {
             let areas = self.allowed.as_ref();
             areas.is_none_or(|areas| areas.iter().any(|area| area.contains(location)))
         };
+        let is_client_unknown = exchange.request.is_client_unknown;
         let (key, location) = match located {
+            Ok(_) if is_client_unknown && (self.rejects_unknown || self.allowed.is_some()) => {
+                (UNKNOWN, Location::default())
+            }
             Ok(Some(location)) if !is_allowed(&location) => (INVALID, location),
             Ok(None) if self.rejects_unknown => (UNKNOWN, Location::default()),
             Ok(_) => return Progress::CONTINUE,
@@ -145,6 +149,7 @@ impl AsyncPolicy for Filter {
             parameters: parameters
                 .map(|(name, value)| (Text::constant(name), Value::from(value.as_deref())))
                 .into(),
+            cause: is_client_unknown.then(|| ExchangeRequest::UNKNOWN_CLIENT.to_owned()),
             ..Failure::new(StatusCode::FORBIDDEN)
         };
         Progress::fail(

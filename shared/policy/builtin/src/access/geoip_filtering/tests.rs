@@ -94,3 +94,22 @@ fn an_incomplete_rule_names_its_field() {
         assert_eq!(error.path, format!("whitelistRules[0].{field}"));
     }
 }
+
+#[test]
+fn an_unknown_client_is_denied_even_if_unknown_locations_pass() {
+    let services = Services {
+        geolocator: Some(Arc::new(Cities)),
+        ..services()
+    };
+    let mut exchange = exchange();
+    exchange.request.is_client_unknown = true;
+    let outcome = run_with(
+        "policy-geoip-filtering",
+        &json!({"failOnUnknown": false, "whitelistRules": []}),
+        Phase::Request,
+        &mut exchange,
+        &services,
+    );
+    let cause = failure(outcome).cause.unwrap_or_default();
+    assert!(cause.contains("--trusted-proxies"), "{cause}");
+}

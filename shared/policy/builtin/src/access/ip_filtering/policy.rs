@@ -8,7 +8,7 @@ use tidegate_expression::Template;
 use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    Declaration, Exchange, Failure, Outcome, Phase, Placement, PolicyKind, Progress, Protection,
+    Declaration, Exchange, ExchangeRequest, Failure, Outcome, Phase, Placement, PolicyKind, Progress, Protection,
     Services, StepReport,
 };
 
@@ -139,6 +139,9 @@ impl RequestAddresses {
 impl Filter {
     fn request_addresses(&self, exchange: &Exchange) -> Result<RequestAddresses, String> {
         let request = &exchange.request;
+        if request.is_client_unknown && !(self.allowed.is_empty() && self.denied.is_empty()) {
+            return Err(ExchangeRequest::UNKNOWN_CLIENT.to_owned());
+        }
         let mut found = RequestAddresses::default();
         match &self.source {
             AddressSource::Custom(template) => {

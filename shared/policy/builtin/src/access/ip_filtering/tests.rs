@@ -183,3 +183,28 @@ fn rejects_invalid_config_with_path() {
         assert_eq!(compile_error(NAME, &configuration).path, path);
     }
 }
+
+#[test]
+fn every_list_denies_an_unknown_client() {
+    let own_address = "{#request.remoteAddress}";
+    for configuration in [
+        json!({"whitelistIps": ["10.0.0.0/8"]}),
+        json!({"blacklistIps": ["192.0.2.1"]}),
+        json!({"whitelistIps": ["10.0.0.0/8"], "matchAllFromXForwardedFor": true}),
+        json!({"blacklistIps": ["192.0.2.1"], "useCustomIPAddress": true, "customIPAddress": own_address}),
+    ] {
+        assert_eq!(rejection_message(&configuration, "10.0.0.1", None), None);
+        let mut exchange = exchange();
+        exchange.request.remote_address = IpAddr::from([10, 0, 0, 1]);
+        exchange.request.is_client_unknown = true;
+        let outcome = run_with(
+            NAME,
+            &configuration,
+            Phase::Request,
+            &mut exchange,
+            &services(),
+        );
+        let cause = failure(outcome).cause.unwrap_or_default();
+        assert!(cause.contains("--trusted-proxies"), "{configuration}");
+    }
+}
