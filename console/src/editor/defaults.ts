@@ -17,8 +17,14 @@ export function v2Defaults(object: keyof typeof OBJECTS): JsonObject {
 /** Returns the configuration of a new step, from the JSON Schema of its policy. */
 export function initialConfiguration(schema: Json | undefined): JsonObject {
   const entries = (...path: string[]) => Object.entries(getIn(schema, path) ?? {});
-  const defaults = present(entries("properties").map(([name, field]) => [name, getIn(field, ["x-v2-default"])]));
+  const defaults = present(entries("properties").map(([name, field]) => [name, writtenDefault(field)]));
   return { ...defaults, ...Object.fromEntries(entries("x-form", "initial")) };
+}
+
+/** A safe default that depends on other fields is left to the node, which writes it when the definition is saved. */
+function writtenDefault(field: Json): Json | undefined {
+  const isConditional = getIn(field, ["x-applies"]) !== undefined;
+  return getIn(field, ["x-v2-default"]) ?? (isConditional ? undefined : getIn(field, ["x-safe-default"]));
 }
 
 function present(entries: [string, Json | undefined][]): JsonObject {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tidegate_model::{field_docs::describe_v2_default, lenient::Lenient as _, schema::Applies};
+use tidegate_model::{field_docs::{describe_safe_default, describe_v2_default}, lenient::Lenient as _, schema::Applies};
 use tidegate_policies::{
     ApiTypes, Keywords as Marks, POLICIES, SECURITY_KINDS, describe_applies, find, find_security,
     resolved,
@@ -193,7 +193,7 @@ fn collect_fields(root: &Value, schema: &Value, path: &str, rows: &mut Vec<Field
             member: field_path.clone(),
             value: format!("{}{suffix}", values(root, field)),
             default: Some(json!(field.get("default").or(inner.get("default")))),
-            v2_default: Marks::of(field).v2_default.clone(),
+            v2_default: Marks::of(field).written_default().clone(),
             description: description(field),
         });
         if field_path.matches('.').count() < DEPTH_MAX - 1 {
@@ -248,6 +248,9 @@ fn description(schema: &Value) -> String {
     let mut sentences = vec![paragraph.replace('\n', " ")];
     sentences.extend(describe_applies(schema));
     sentences.extend(describe_v2_default(marks.v2_default, &conditions));
+    let others = marks.v2_unless.iter().chain(marks.safe_unless.iter()).flatten();
+    let conditions: Vec<_> = others.map(|other| Applies::Unless(other, &[])).collect();
+    sentences.extend(describe_safe_default(marks.safe_default, &conditions));
     sentences.join(" ")
 }
 

@@ -25,26 +25,6 @@ fn warns(document: &Value, code: NoticeCode) -> bool {
 }
 
 #[test]
-fn unsigned_ids_get_a_warning_with_several_callers_or_endpoints() {
-    for (mut document, expected) in [
-        (api("llm-proxy", "api-key", &["a"]), true),
-        (api("llm-proxy", "key-less", &["a", "a"]), true),
-        (api("llm-proxy", "key-less", &["a", "b"]), false),
-        (api("mcp-proxy", "api-key", &["a"]), true),
-        (api("mcp-proxy", "key-less", &["a", "b"]), true),
-        (api("mcp-proxy", "key-less", &["a"]), false),
-    ] {
-        assert_eq!(
-            warns(&document, NoticeCode::UnsignedIds),
-            expected,
-            "{document}"
-        );
-        document["listeners"][0]["entrypoints"][0]["configuration"] = json!({"signIds": true});
-        assert!(!warns(&document, NoticeCode::UnsignedIds), "{document}");
-    }
-}
-
-#[test]
 fn an_allowed_model_that_the_api_lacks_gets_a_warning() {
     for (name, is_enabled, expected) in [
         ("a", true, false),

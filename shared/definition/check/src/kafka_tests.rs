@@ -112,7 +112,7 @@ fn security_that_no_endpoint_inherits_gets_a_notice() {
         .collect();
     assert_eq!(
         notices,
-        [("not-inherited", "endpointGroups[0].sharedConfiguration")]
+        [("no-effect", "endpointGroups[0].sharedConfiguration")]
     );
 }
 

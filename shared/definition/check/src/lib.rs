@@ -23,6 +23,7 @@ mod expressions;
 mod gravitee_terms;
 #[cfg(test)]
 mod ineffective_tests;
+mod inheritance;
 mod json_schema;
 mod kafka_clusters;
 #[cfg(test)]

@@ -178,32 +178,6 @@ fn an_entrypoint_without_an_endpoint_for_it_is_reported() {
 }
 
 #[test]
-fn a_pattern_at_latest_is_reported_if_no_message_may_be_lost() {
-    for (qos, reset, is_reported) in [
-        ("at-least-once", "latest", true),
-        ("at-least-once", "earliest", false),
-        ("none", "latest", false),
-    ] {
-        let shared =
-            json!({"consumer": {"enabled": true, "topicPattern": "a.*", "autoOffsetReset": reset}});
-        let document = document(
-            &json!({"type": "sse", "qos": qos}),
-            "kafka",
-            &json!({"bootstrapServers": "k:9092"}),
-            &shared,
-        );
-        let notices = check(&document, &[]).notices;
-        assert_eq!(
-            notices
-                .iter()
-                .any(|notice| notice.code.as_str() == "pattern-at-latest"),
-            is_reported,
-            "{qos} {reset}"
-        );
-    }
-}
-
-#[test]
 fn a_page_that_cannot_return_its_messages_does_not_decrypt() {
     let step =
         json!({"policy": "kafka-record-encryption", "configuration": {"key": "/vault/transit/a"}});

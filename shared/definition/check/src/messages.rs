@@ -9,7 +9,7 @@ use tidegate_model::{
     Notice, NoticeCode, Violation,
     api::{
         Api, ApiKind, Endpoint, Entrypoint, HTTP_GET, HTTP_POST, KAFKA, Listener, MOCK,
-        MessageConnector, MessageEndpoint, MessageEntrypoint, OffsetReset, Qos, RABBITMQ, SSE,
+        MessageEndpoint, MessageEntrypoint, RABBITMQ, SSE,
         TextField, WEBHOOK, incompatible_qos,
     },
 };
@@ -155,17 +155,6 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
     let has_consumer = endpoints.iter().any(|endpoint| endpoint.consumer.is_some());
     let has_producer = endpoints.iter().any(|endpoint| endpoint.producer.is_some());
     for (path, entrypoint) in entrypoints(api) {
-        if entrypoint.qos == Qos::AtLeastOnce
-            && ![HTTP_POST, WEBHOOK].contains(&entrypoint.kind.as_str())
-            && endpoints.iter().any(reads_pattern_at_latest)
-        {
-            let message = "while topicPattern matches no topic, Kafka forgets an absent subscriber within minutes, and `latest` then skips the first records";
-            notices.push(Notice::new(
-                NoticeCode::PatternAtLatest,
-                format!("{path}.qos"),
-                message,
-            ));
-        }
         let side = match entrypoint.kind.as_str() {
             HTTP_POST if !has_producer => "producer",
             HTTP_GET | SSE | WEBHOOK if !has_consumer => "consumer",
@@ -175,15 +164,6 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
         let message = format!("every request fails: no endpoint has {side}.enabled");
         notices.push(Notice::new(NoticeCode::UnservedEntrypoint, path, message));
     }
-}
-
-fn reads_pattern_at_latest(endpoint: &MessageEndpoint) -> bool {
-    let MessageConnector::Kafka(kafka) = &endpoint.connector else {
-        return false;
-    };
-    endpoint.consumer.as_ref().is_some_and(Vec::is_empty)
-        && kafka.topic_pattern.is_some()
-        && kafka.offset_reset == OffsetReset::Latest
 }
 
 fn entrypoints(api: &Api) -> impl Iterator<Item = (String, &Entrypoint)> {

@@ -26,10 +26,12 @@ pub fn documented_fields(shape: Shape) -> Vec<(Field, String)> {
         if matches!(field.shape, Shape::Object(inner) if accepts_type_alone(inner.name)) {
             sentences.push("In `tidegate/v2` it can be just the value of its `type`.".to_owned());
         }
-        sentences.extend(describe_v2_default(
-            &field.v2_default.to_json(),
-            field.v2_when,
-        ));
+        let describe = if field.has_safe_default {
+            describe_safe_default
+        } else {
+            describe_v2_default
+        };
+        sentences.extend(describe(&field.v2_default.to_json(), field.v2_when));
         (*field, sentences.join(" "))
     });
     let added = added_fields(object.name).iter().map(|field| {
@@ -47,12 +49,22 @@ pub fn documented_fields(shape: Shape) -> Vec<(Field, String)> {
 /// Returns the sentences that state a default of `tidegate/v2` and its conditions; `None` if the default is null.
 #[must_use]
 pub fn describe_v2_default(default: &Value, conditions: &[Applies<'_>]) -> Option<String> {
+    describe_default("`tidegate/v2`", default, conditions)
+}
+
+/// As [`describe_v2_default`], for a safe default.
+#[must_use]
+pub fn describe_safe_default(default: &Value, conditions: &[Applies<'_>]) -> Option<String> {
+    describe_default("every format", default, conditions)
+}
+
+fn describe_default(formats: &str, default: &Value, conditions: &[Applies<'_>]) -> Option<String> {
     let value = match default {
         Value::Null => return None,
         Value::String(text) => text.clone(),
         other => other.to_string(),
     };
-    let statement = format!("In `tidegate/v2` the default is `{value}`.");
+    let statement = format!("In {formats} the default is `{value}`.");
     let predicates: Vec<_> = conditions.iter().map(|rule| rule.predicate()).collect();
     Some(if predicates.is_empty() {
         statement

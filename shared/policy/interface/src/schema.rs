@@ -29,8 +29,12 @@ lenient_structs! {
         pub default: &'a Value = "default",
         /// What `tidegate/v2` writes for a missing field, if that differs.
         pub v2_default: &'a Value = "x-v2-default",
-        /// The fields beside it that decide the same thing. If one is set, `tidegate/v2` writes no default.
+        /// What every format writes for a missing field.
+        pub safe_default: &'a Value = "x-safe-default",
+        /// The fields beside it that decide the same thing, as `name` or `name: value`. If one is set, no default is written.
         pub v2_unless: Items<'a, Option<&'a str>> = "x-v2-unless",
+        /// The same for the safe default alone, in a field that also has a default of `tidegate/v2`.
+        pub safe_unless: Items<'a, Option<&'a str>> = "x-safe-unless",
         /// The value that behaves as a missing field does, if that is not `default`.
         pub v1_default: &'a Value = "x-v1-default",
         /// The feature level that introduced the plugin, the field or the value.
@@ -63,6 +67,16 @@ impl<'a> Keywords<'a> {
     #[must_use]
     pub fn property(&self, name: &str) -> Option<&'a Value> {
         self.properties?.get(name)
+    }
+
+    /// Returns what `tidegate/v2` writes for a missing field, which can be a safe default; null if it writes nothing.
+    #[must_use]
+    pub fn written_default(&self) -> &'a Value {
+        if self.v2_default.is_null() {
+            self.safe_default
+        } else {
+            self.v2_default
+        }
     }
 
     /// Returns whether a field has an effect although the schema does not declare it.

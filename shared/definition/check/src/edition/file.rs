@@ -8,7 +8,7 @@ use tidegate_model::{
     release::SUPPORTED,
 };
 
-use super::manifest;
+use super::{manifest, safe_defaults};
 
 /// What can be read of a file.
 #[derive(Debug, Default)]
@@ -41,7 +41,10 @@ fn read_file(name: &str, content: &[u8], level: u32) -> ParsedFile {
                 .push((violation.in_source(name), written.lines.of("")));
         } else {
             match written.read() {
-                Ok(document) => file.documents.push(document),
+                Ok((mut document, lines)) => {
+                    safe_defaults::complete(&mut document, level);
+                    file.documents.push((document, lines));
+                }
                 Err(found) => file
                     .violations
                     .extend(found.into_iter().map(|one| (one, 0))),

@@ -17,6 +17,9 @@ mod manifest;
 mod names;
 mod other_names;
 mod overrides;
+mod safe_defaults;
+#[cfg(test)]
+mod safe_defaults_tests;
 mod short_forms;
 mod strictness;
 mod target;
@@ -32,3 +35,7 @@ pub(crate) use inference::{items_mut, take};
 pub use manifest::read_unchecked;
 pub use names::unknown_fields;
 pub use other_names::equivalent_of;
+pub use safe_defaults::{
+    changed_defaults, missing_safe_defaults, safe_default_differences, spell_out_old_defaults,
+    without_new_defaults, write_safe_defaults,
+};

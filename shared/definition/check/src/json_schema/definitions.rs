@@ -39,7 +39,7 @@ impl Definitions {
             schema[keyword] = true.into();
         }
         let default = match field.v2_default.to_json() {
-            own if self.is_v2() && !own.is_null() => own,
+            own if (self.is_v2() || field.has_safe_default) && !own.is_null() => own,
             _ => field.default.to_json(),
         };
         // Gravitee's exports write the type of an absent store as empty text.

@@ -19,7 +19,11 @@ pub(super) fn embedded(mut schema: Value, pointer: &str, edition: Edition) -> Va
 }
 
 fn rewrite(schema: &mut Value, pointer: &str, edition: Edition) {
-    let v2_default = Keywords::of(schema).v2_default.clone();
+    let keywords = Keywords::of(schema);
+    let default = match edition {
+        Edition::V1 => keywords.safe_default.clone(),
+        Edition::V2 => keywords.written_default().clone(),
+    };
     match schema {
         Value::Array(items) => items
             .iter_mut()
@@ -28,8 +32,8 @@ fn rewrite(schema: &mut Value, pointer: &str, edition: Edition) {
             if let Some(Value::String(reference)) = fields.get_mut("$ref") {
                 *reference = reference.replacen('#', pointer, 1);
             }
-            if edition == Edition::V2 && !v2_default.is_null() {
-                fields.insert("default".to_owned(), v2_default);
+            if !default.is_null() {
+                fields.insert("default".to_owned(), default);
             }
             fields
                 .values_mut()

@@ -94,6 +94,8 @@ pub struct ApiDocument {
     pub edition: Edition,
     /// Notices about converted or unknown fields.
     pub notices: Vec<Notice>,
+    /// The paths of the safe defaults that were written into the canonical document.
+    pub defaulted: Vec<Vec<String>>,
 }
 
 /// An application.
@@ -136,6 +138,8 @@ pub struct AssetDocument {
     pub etag: Option<String>,
     /// Notices about converted or unknown fields.
     pub notices: Vec<Notice>,
+    /// The paths of the safe defaults that were written into the canonical document.
+    pub defaulted: Vec<Vec<String>>,
 }
 
 /// The file format of a definition.

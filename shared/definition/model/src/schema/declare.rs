@@ -76,6 +76,7 @@ impl Shape {
             shape: self,
             default: DefaultValue::None,
             v2_default: DefaultValue::None,
+            has_safe_default: false,
             v2_when: &[],
             is_required: false,
             applies: &[],
@@ -128,7 +129,16 @@ impl Field {
         Self { v2_default, ..self }
     }
 
-    /// Restricts where `tidegate/v2` writes its default.
+    /// Gives the field a value that every format writes if it is absent. Edges still read an absent field as its plain default.
+    pub(crate) const fn safe_default(self, value: DefaultValue) -> Self {
+        Self {
+            v2_default: value,
+            has_safe_default: true,
+            ..self
+        }
+    }
+
+    /// Restricts where the safe default, or that of `tidegate/v2`, is written.
     pub(crate) const fn v2_when(self, v2_when: &'static [Applies<'static>]) -> Self {
         Self { v2_when, ..self }
     }

@@ -19,6 +19,8 @@ pub struct Field {
     pub default: DefaultValue,
     /// What `tidegate/v2` writes if it is absent; [`DefaultValue::None`] if the editions agree.
     pub v2_default: DefaultValue,
+    /// Whether that is a safe default, which every other format gets too.
+    pub has_safe_default: bool,
     /// The conditions, besides `applies`, under which `tidegate/v2` writes that default, or those of the fields inside.
     pub v2_when: &'static [Applies<'static>],
     /// Whether it must be present.

@@ -16,8 +16,11 @@ pub struct OAuth2ServerConfig {
     /// Path or URL of the introspection endpoint. Default `/oauth/check_token`.
     #[serde(default)]
     pub introspection_endpoint: Option<String>,
-    /// Method of that call. Default GET.
+    /// Method of that call. Without its safe default it is GET.
     #[serde(default)]
+    #[schemars(extend("x-safe-default" = "POST", "x-v1-default" = "GET", "x-v2-unless" = [
+        "tokenIsSuppliedByQueryParam: true", "tokenIsSuppliedByHttpHeader: true", "tokenIsSuppliedByFormUrlEncoded: false",
+    ]))]
     pub introspection_endpoint_method: Option<CallMethod>,
     /// Path or URL of the user info endpoint. Default `/userinfo`.
     #[serde(default)]
@@ -42,8 +45,11 @@ pub struct OAuth2ServerConfig {
     /// Authentication scheme in that header. Default `Basic`.
     #[serde(default)]
     pub client_authorization_header_scheme: Option<String>,
-    /// Whether the token is sent in the query. Default true.
+    /// Whether the token is sent in the query, where logs can record it. Without its safe default it is.
     #[serde(default)]
+    #[schemars(extend("x-safe-default" = false, "x-v1-default" = true, "x-v2-unless" = [
+        "introspectionEndpointMethod: GET", "tokenIsSuppliedByFormUrlEncoded: false",
+    ]))]
     pub token_is_supplied_by_query_param: Option<bool>,
     /// That query parameter. Default `token`.
     #[serde(default)]
@@ -54,8 +60,11 @@ pub struct OAuth2ServerConfig {
     /// That header.
     #[serde(default)]
     pub token_header_name: Option<String>,
-    /// Whether the token is sent as a form. Default false.
+    /// Whether the token is sent as a form, as RFC 7662 requires.
     #[serde(default)]
+    #[schemars(extend("x-safe-default" = true, "x-v2-unless" = [
+        "introspectionEndpointMethod: GET", "tokenIsSuppliedByQueryParam: true", "tokenIsSuppliedByHttpHeader: true",
+    ]))]
     pub token_is_supplied_by_form_url_encoded: Option<bool>,
     /// Name of the form field. Default `token`.
     #[serde(default)]

@@ -237,6 +237,10 @@ fn field<'s>(root: &'s Value, path: &str) -> Option<(&'s Value, bool)> {
     Some(found)
 }
 
+fn written_default(field: &Value) -> Option<&Value> {
+    field.get("x-v2-default").or(field.get("x-safe-default"))
+}
+
 /// Pages and schemas must agree on required fields and on the defaults of `tidegate/v2`.
 #[test]
 fn pages_and_schemas_have_same_defaults() {
@@ -256,11 +260,12 @@ fn pages_and_schemas_have_same_defaults() {
                 .trim_end_matches("-policy"),
         );
         for (option, field) in schema["properties"].as_object().into_iter().flatten() {
-            if let Some(default) = field.get("x-v2-default") {
+            if let Some(default) = written_default(field) {
                 let start = format!("| `{option}` | {default} |").replace('"', "`");
                 let row = page.lines().find(|row| row.starts_with(&start));
                 assert!(row.is_some(), "{name}: {option}");
-                if let Some(older) = field.get("default").filter(|older| !older.is_null()) {
+                let older = field.get("default").filter(|older| !older.is_null());
+                if let Some(older) = older.filter(|_| field.get("x-safe-default").is_none()) {
                     let stated = format!("defaults to {older}.").replace('"', "`");
                     assert!(row.unwrap().contains(&stated), "{name}: {option}");
                 }
@@ -274,7 +279,7 @@ fn pages_and_schemas_have_same_defaults() {
             let Some((field, is_required)) = field(&schema, option.trim_matches('`')) else {
                 continue;
             };
-            let v2_default = field.get("x-v2-default");
+            let v2_default = written_default(field);
             let is_required = is_required && v2_default.is_none();
             assert_eq!(default == "required", is_required, "{name}: {option}");
             let code = default.trim_matches('`');

@@ -7,7 +7,7 @@ use super::{
     edit::{Edit, SPEC},
     flows, omissions, short_forms,
 };
-use crate::edition::manifest::read_unchecked;
+use crate::edition::{manifest::read_unchecked, safe_defaults::changed_defaults};
 
 /// How often one list of edits may have the manifest read. The edits that remain are skipped.
 const READS_MAX: usize = 200;
@@ -99,7 +99,12 @@ enum Meaning {
 
 impl Meaning {
     fn of(manifest: &Value) -> Option<Self> {
-        match read_unchecked(manifest.clone()).ok()? {
+        let document = read_unchecked(manifest.clone()).ok()?;
+        // `lint` would take such a manifest for an export of the previous release.
+        if !changed_defaults(&document).is_empty() {
+            return None;
+        }
+        match document {
             SourceDocument::Api(api) => Some(match Api::from_canonical(&api.canonical) {
                 Ok(read) => Self::Api(Box::new(read)),
                 Err(_violations) => Self::Canonical(api.canonical),

@@ -16,7 +16,7 @@ pub(crate) const MODEL_TOKENS_MAX: i64 = 2_147_483_647;
 object! {
     llm_proxy {
         /// Whether the IDs of stored responses, files and containers are signed, which binds each to its caller and its endpoint.
-        signIds: flag(false).in_v2(DefaultValue::Flag(true)),
+        signIds: flag(false).safe_default(DefaultValue::Flag(true)),
         /// The IDs of the operator's files, containers, vector stores, skills and saved prompts, which every caller may name.
         sharedIds: TEXTS.applies(&[With("signIds", &["true"])]),
         /// Whether the edge reads a stream to its end after the client has left, so that a budget learns its usage.
@@ -78,7 +78,7 @@ object! {
         /// The scopes that clients should ask for.
         scopes: TEXTS.applies(&[HAS_TOKEN_PLAN]),
         /// Whether the IDs of tasks are signed, which binds each to its caller and its endpoint.
-        signIds: flag(false).in_v2(DefaultValue::Flag(true)),
+        signIds: flag(false).safe_default(DefaultValue::Flag(true)),
     }
 
     mcp_tools {

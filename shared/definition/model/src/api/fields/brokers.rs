@@ -1,6 +1,6 @@
 //! The endpoints of message APIs and Kafka APIs.
 
-use super::{header, root::DAY_MS, ssl, store};
+use super::{endpoint_conditions::MISSES_NEW_TOPICS, header, root::DAY_MS, ssl, store};
 use crate::{
     api::{
         GroupScope, IsolationLevel, OffsetReset, PasswordMechanism,
@@ -135,9 +135,9 @@ object! {
         /// A regular expression for the topics.
         topicPattern: Text.applies(&[Unless("topics", &[])]),
         /// Where a group without committed offsets starts.
-        autoOffsetReset: choice::<OffsetReset>(),
+        autoOffsetReset: choice::<OffsetReset>().safe_default(DefaultValue::Text("earliest")).v2_when(&[MISSES_NEW_TOPICS]),
         /// Which records of transactions are read.
-        isolationLevel: choice::<IsolationLevel>(),
+        isolationLevel: choice::<IsolationLevel>().safe_default(DefaultValue::Text("read_committed")),
         /// Whether requests with the same client identifier share a consumer group within one API, or across APIs. The default is
         /// `api`, unless the API's earlier deployments have used `client` by default.
         groupScope: one_of::<GroupScope>(),
@@ -249,7 +249,7 @@ object! {
         /// The routing key of the messages.
         routingKey: Text,
         /// Whether a message that no queue takes gets 500, instead of being dropped.
-        mandatory: flag(false).in_v2(DefaultValue::Flag(true)),
+        mandatory: flag(false).safe_default(DefaultValue::Flag(true)),
     }
 
     exchange {
@@ -294,7 +294,7 @@ object! {
         /// Whether the messages are durable. A restart of the broker loses `DIRECT` messages.
         deliveryMode: Words(&["DIRECT", "PERSISTENT"]).or("PERSISTENT"),
         /// Whether a message that the broker releases as unroutable gets 500, instead of being dropped.
-        mandatory: flag(false).in_v2(DefaultValue::Flag(true)),
+        mandatory: flag(false).safe_default(DefaultValue::Flag(true)),
     }
 
     mock {

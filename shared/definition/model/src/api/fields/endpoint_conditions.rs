@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::conditions::{bounded, items};
 use crate::{
-    api::HTTP_PROXY,
+    api::{HTTP_POST, HTTP_PROXY, WEBHOOK},
     codes::NoticeCode,
     lenient::{Items, Lenient as _},
     lenient_structs,
@@ -32,6 +32,15 @@ lenient_structs! {
         target: &'a Value = "configuration" / "target",
     }
 
+    struct Listener<'a> {
+        entrypoints: Items<'a, Entrypoint<'a>> = "entrypoints",
+    }
+
+    struct Entrypoint<'a> {
+        kind: &'a Value = "type",
+        qos: &'a Value = "qos",
+    }
+
     struct StoreTypes<'a> {
         trust: &'a Value = "trustStore" / "type",
         key: &'a Value = "keyStore" / "type",
@@ -49,9 +58,9 @@ pub(super) const REACHABLE_GROUP: Applies<'_> = If(&Condition {
 });
 
 pub(super) const INHERITED: Applies<'_> = If(&Condition {
-    code: NoticeCode::NotInherited,
+    code: NoticeCode::NoEffect,
     text: "to endpoints that have `inheritConfiguration: true`, and to discovered ones",
-    remedy: NoticeCode::NotInherited.remedy(),
+    remedy: "Set `inheritConfiguration: true` on the endpoints.",
     holds: |at| {
         let endpoints = || items(at.sibling("endpoints"));
         let is_used = has_discovery(at) || endpoints().any(inherits);
@@ -174,6 +183,25 @@ pub(super) const USES_HTTP2: Applies<'_> = If(&Condition {
     holds: |at| {
         is_one_of(at.sibling("version"), &["HTTP_2"])
             || any_target(at, |url| !has_scheme(url, &["http", "https", "ws", "wss"]))
+    },
+});
+
+/// While a pattern matches no topic, Kafka forgets an absent subscriber within minutes. `latest` then skips the first records.
+pub(super) const MISSES_NEW_TOPICS: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "to a `topicPattern` that clients read with `qos: at-least-once`",
+    remedy: "Remove it.",
+    holds: |at| {
+        let root = std::iter::successors(at.parent, |setting| setting.parent).last();
+        let listeners = root.and_then(|root| root.value.get("listeners"));
+        is_blank(at.sibling("topics"))
+            && !is_blank(at.sibling("topicPattern"))
+            && items(listeners.unwrap_or(&Value::Null))
+                .flat_map(|listener| bounded(Listener::of(listener).entrypoints))
+                .any(|entrypoint| {
+                    is_one_of(entrypoint.qos, &["at-least-once"])
+                        && !is_one_of(entrypoint.kind, &[HTTP_POST, WEBHOOK])
+                })
     },
 });
 

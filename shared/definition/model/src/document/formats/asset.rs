@@ -131,6 +131,7 @@ fn read(
         edition: Edition::V1,
         etag,
         notices,
+        defaulted: Vec::new(),
         canonical: Value::Object(document),
     };
     Ok(SourceDocument::Asset(Box::new(document)))

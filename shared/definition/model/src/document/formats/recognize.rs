@@ -202,6 +202,7 @@ pub(super) fn finish(
         format,
         edition: Edition::V1,
         notices,
+        defaulted: Vec::new(),
     }))
 }
 

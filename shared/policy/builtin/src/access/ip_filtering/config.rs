@@ -41,8 +41,8 @@ pub struct IpFilteringConfig {
     /// IP version used when resolving host names. Default `ALL`.
     #[schemars(extend("default" = "ALL"))]
     pub lookup_ip_version: Option<IpVersion>,
-    /// Whether an IPv4 range includes its first and last address. Default false.
-    #[schemars(extend("x-v2-default" = true))]
+    /// Whether an IPv4 range includes its first and last address.
+    #[schemars(extend("x-v2-default" = true, "x-safe-default" = true, "x-safe-unless" = ["whitelistIps"]))]
     pub is_inclusive_host_count: Option<bool>,
 }
 

@@ -37,7 +37,7 @@ pub struct OAuth2Config {
     pub extract_payload: Option<bool>,
     /// Whether the token must have the scopes of `requiredScopes`.
     #[serde(default)]
-    #[schemars(extend("x-applies" = {"with": "requiredScopes"}))]
+    #[schemars(extend("x-applies" = {"with": "requiredScopes"}, "x-safe-default" = true))]
     pub check_required_scopes: Option<bool>,
     /// Scopes that the token must have.
     #[serde(default, deserialize_with = "null_as_default")]

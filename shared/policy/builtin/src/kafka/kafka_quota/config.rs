@@ -34,7 +34,7 @@ pub struct KafkaQuotaConfig {
     #[schemars(extend("default" = "lease"))]
     pub mode: Option<SharingMode>,
     /// What an edge does while the counter store is unreachable. Defaults to `open`.
-    #[schemars(extend("default" = "open", "x-v2-default" = "local"))]
+    #[schemars(extend("default" = "open", "x-safe-default" = "local"))]
     pub on_unreachable: Option<OnUnreachable>,
     /// How long `last_lease` lasts, in milliseconds. Defaults to 30000.
     pub last_lease_ms: Option<u64>,

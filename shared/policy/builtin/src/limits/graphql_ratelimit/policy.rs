@@ -4,8 +4,8 @@ use http::StatusCode;
 use tidegate_expression::Text;
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    CostEstimate, Decision, Declaration, Exchange, Failure, Outcome, Phase, Placement, PolicyKind,
-    Progress, Protection, Services, StatedLimit, StepReport,
+    CostEstimate, Decision, Declaration, Exchange, Failure, Outcome, Phase, PolicyKind,
+    Progress, Protection, Services, StatedLimit,
 };
 
 use super::{config::GraphqlRatelimitConfig, cost::CostError, request::GraphqlRequest};
@@ -48,7 +48,7 @@ impl PolicyKind for GraphqlRatelimit {
         caller: CallerUse::NeedsSubscription,
     };
     const CHECKS: &'static [Check<Self::Config>] =
-        &[Check::Limits(limits), Check::Placement(check_placement)];
+        &[Check::Limits(limits)];
     type Config = GraphqlRatelimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -79,10 +79,6 @@ fn limits(config: &GraphqlRatelimitConfig, _: Phase) -> Vec<StatedLimit> {
     let max = config.max_cost.as_ref().filter(|max| max.0 > 0);
     limits.extend(max.map(|max| StatedLimit::per_request("points of cost", max.0)));
     limits
-}
-
-fn check_placement(config: &GraphqlRatelimitConfig, _: &Placement<'_>, report: &mut StepReport) {
-    config.sharing().check(report);
 }
 
 #[derive(Debug)]

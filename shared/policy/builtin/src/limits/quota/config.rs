@@ -36,7 +36,7 @@ pub struct QuotaConfig {
     pub merge_interval_ms: Option<u64>,
     /// What an edge does while it cannot reach the counter's owner. By default, `errorStrategy`
     /// decides.
-    #[schemars(extend("x-v2-default" = "local", "x-v2-unless" = ["errorStrategy"], "x-v1-default" = "open"))]
+    #[schemars(extend("x-safe-default" = "local", "x-v2-unless" = ["errorStrategy"], "x-v1-default" = "open"))]
     pub on_unreachable: Option<OnUnreachable>,
     /// How long `last_lease` lasts, in milliseconds. Default 30000.
     pub last_lease_ms: Option<u64>,

@@ -61,7 +61,6 @@ impl PolicyKind for Quota {
 }
 
 fn check_placement(config: &QuotaConfig, _: &Placement<'_>, report: &mut StepReport) {
-    config.sharing().check(report);
     config.quota.check(report);
 }
 

@@ -60,6 +60,5 @@ impl PolicyKind for RateLimit {
 }
 
 fn check_placement(config: &RateLimitConfig, _: &Placement<'_>, report: &mut StepReport) {
-    config.sharing().check(report);
     config.rate.check(report);
 }

@@ -66,7 +66,6 @@ impl PolicyKind for SpikeArrest {
 }
 
 fn check_placement(config: &SpikeArrestConfig, _: &Placement<'_>, report: &mut StepReport) {
-    config.sharing().check(report);
     config.spike.check(report);
 }
 

@@ -42,7 +42,7 @@ pub struct CacheConfig {
     /// caching.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
-    #[schemars(extend("x-v2-default" = true))]
+    #[schemars(extend("x-safe-default" = true))]
     pub use_response_cache_headers: bool,
 }
 

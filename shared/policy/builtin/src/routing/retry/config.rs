@@ -40,6 +40,6 @@ pub struct RetryConfig {
     /// messages are exempt.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]
-    #[schemars(extend("x-v2-default" = true, "x-since" = 8))]
+    #[schemars(extend("x-safe-default" = true, "x-since" = 8))]
     pub idempotent_only: bool,
 }

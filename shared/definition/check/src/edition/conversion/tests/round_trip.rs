@@ -19,7 +19,11 @@ use crate::{
 };
 
 pub(super) fn read(manifest: &Value) -> Value {
-    match parse_source("case", to_yaml(manifest).as_bytes()).as_deref() {
+    let text = to_yaml(manifest);
+    // The model's reader writes no safe defaults, as in the definitions that earlier releases have stored.
+    let read = tidegate_model::parse_source("case", text.as_bytes())
+        .or_else(|_violations| parse_source("case", text.as_bytes()));
+    match read.as_deref() {
         Ok([SourceDocument::Api(api)]) => api.canonical.clone(),
         other => panic!("{other:?} in {manifest}"),
     }
