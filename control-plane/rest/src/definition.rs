@@ -21,6 +21,7 @@ const READ_ONLY: &[&str] = &[
     "plans",
     "state",
     "updatedAt",
+    "warnings",
 ];
 /// Prefix of internal fields that are kept only for exports.
 const INTERNAL_PREFIX: &str = "x-tidegate";

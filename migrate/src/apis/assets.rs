@@ -228,14 +228,17 @@ fn check(written: Value, findings: &mut Findings<'_>) -> Checked {
             "a dictionary, a shared policy group or an organisation",
         )]);
     };
-    let asset = Asset::from_canonical(document.kind, &document.canonical)?;
-    let (mut violations, notices) = tidegate_check::check_asset(&document.canonical, &asset);
+    let kind = document.kind.kind();
+    let stored = super::definition::as_stored(kind, &document.canonical);
+    let asset = Asset::from_canonical(document.kind, &stored)?;
+    let (mut violations, notices) = tidegate_check::check_asset(&stored, &asset);
     violations.extend(tidegate_check::dictionary_violation(&asset));
     if !violations.is_empty() {
         return Err(violations);
     }
     findings.notices(&document.notices);
     findings.notices(&notices);
-    let blockers = tidegate_check::undeployable_asset(&document.canonical, &asset);
+    findings.notices(&tidegate_check::edition::safe_default_differences(kind, &document.canonical));
+    let blockers = tidegate_check::undeployable_asset(&stored, &asset);
     Ok(Version::new(document.canonical, blockers, &notices))
 }

@@ -1,13 +1,15 @@
 //! Reads and checks the definitions of an API.
 
 use serde_json::{Value, json};
+use tidegate_check::edition::{safe_default_differences, write_safe_defaults};
 use tidegate_migration_item::CONTENT_FIELDS;
 use tidegate_model::{
-    Api, Notice, NoticeCode, SourceDocument, Violation,
+    Api, Kind, Notice, NoticeCode, SourceDocument, Violation,
     api::PlanStatus,
     deployed_part::{deployed_part, is_management_field, is_served, map_to_draft},
     document::{ANY_TOKEN_TYPE, recognise},
     is_same_label,
+    release::SUPPORTED,
     validate::operator_templates,
 };
 
@@ -109,18 +111,19 @@ pub(super) fn check(
     dependencies: &Dependencies,
     findings: &mut Findings<'_>,
 ) -> Checked {
-    let mut checked = tidegate_check::check(&document, &[]);
+    let mut checked = tidegate_check::check(&as_stored(Kind::Api, &document), &[]);
     // Some checks run only once others have passed.
     while !checked.violations.is_empty()
         && remove_invalid_staging_plans(&mut document, &checked.violations, findings)
     {
-        checked = tidegate_check::check(&document, &[]);
+        checked = tidegate_check::check(&as_stored(Kind::Api, &document), &[]);
     }
     if !checked.violations.is_empty() {
         return Err(checked.violations);
     }
     findings.notices(&checked.notices);
-    let definition = deployed_part(&document);
+    findings.notices(&safe_default_differences(Kind::Api, &document));
+    let definition = deployed_part(&as_stored(Kind::Api, &document));
     let mut blockers = operator_templates(&definition);
     match Api::from_canonical(&definition) {
         Ok(api) => {
@@ -140,6 +143,13 @@ pub(super) fn check(
             .retain(|notice| is_served(plan) || !is_in_plan(&notice.path, position));
     }
     Ok(Version::new(document, blockers, &checked.notices))
+}
+
+/// Returns a canonical document with the safe defaults, which the node writes.
+pub(super) fn as_stored(kind: Kind, document: &Value) -> Value {
+    let mut stored = document.clone();
+    write_safe_defaults(kind, &mut stored, SUPPORTED);
+    stored
 }
 
 /// Removes the invalid plans that no gateway serves yet, so that their API still moves. Returns whether there were any.

@@ -106,8 +106,34 @@ pub(super) struct Api {
     deployment_number: u64,
     created_at: Timestamp,
     updated_at: Timestamp,
+    /// What may not work as intended. Only the response to a write has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
     #[serde(skip)]
     etag: String,
+}
+
+/// A setting that was stored, but may not work as intended.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Warning {
+    /// The kind of warning, as the manual lists it.
+    code: String,
+    /// The field; empty for the whole API.
+    path: String,
+    message: String,
+    /// What to do about it.
+    remedy: String,
+}
+
+impl From<&proto::Notice> for Warning {
+    fn from(notice: &proto::Notice) -> Self {
+        Self {
+            code: notice.code.clone(),
+            path: notice.path.clone(),
+            message: notice.message.clone(),
+            remedy: notice.remedy.clone(),
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, Serialize, JsonSchema)]
@@ -152,6 +178,7 @@ impl Api {
             deployment_number: api.deployment_number,
             created_at: Timestamp(api.created_ms),
             updated_at: Timestamp(api.updated_ms),
+            warnings: Vec::new(),
             etag: api.etag,
         })
     }
@@ -308,7 +335,11 @@ pub(super) async fn apply_with(
     request: ApplyRequest,
 ) -> Result<(Api, Vec<proto::Notice>), Problem> {
     let result = first_result(caller, documents, request).await?;
-    Ok((Api::of(find(caller, &result.id).await?)?, result.notices))
+    let api = Api {
+        warnings: result.notices.iter().map(Warning::from).collect(),
+        ..Api::of(find(caller, &result.id).await?)?
+    };
+    Ok((api, result.notices))
 }
 
 /// Applies documents of any kind, and returns the ID of the first.

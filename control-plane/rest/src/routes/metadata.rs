@@ -269,7 +269,7 @@ async fn manifest(caller: &Caller, api: &str) -> Result<Manifest, Problem> {
         api: api.to_owned(),
         spelling: Spelling::Tidegate.into(),
         number: 0,
-        exclude: vec!["stored".to_owned()],
+        exclude: vec!["stored".to_owned(), "defaults".to_owned()],
     };
     let exported = caller.apis().export_api(request).await?.into_inner();
     let manifest =

@@ -18,7 +18,7 @@ use tidegate_state::{
 };
 use tidegate_telemetry::clock::now_ms;
 
-use super::definition::deployed_part;
+use super::{definition::deployed_part, safe_defaults::draft_to_deploy};
 use crate::{
     assets::{Groups, References},
     deployments,
@@ -43,7 +43,6 @@ pub(super) fn deploy_draft(
         etag::of_api(&stored.value, stored.value.started),
         if_match,
     )?;
-    let document = lookup::document(&stored.value)?;
     let mut write = PreparedWrite {
         response: stored.value.id.to_string().into(),
         ..PreparedWrite::default()
@@ -54,6 +53,7 @@ pub(super) fn deploy_draft(
         &stored.value.id,
         stored.revision,
     );
+    let document = draft_to_deploy(state, environment, &stored.value, &mut write)?;
     let number = stored.value.deployed_number + 1;
     let groups = groups(state, environment);
     let deploy =
@@ -67,7 +67,7 @@ pub(super) fn deploy_draft(
             &deploy.object,
         )?;
     }
-    write.ops = deployments::stage(state, deploy, strategy)?;
+    write.ops.extend(deployments::stage(state, deploy, strategy)?);
     Ok(write)
 }
 
@@ -117,11 +117,11 @@ pub(super) fn set_started(
             .push(state_change(environment, &stored.value.id, live, started)?.into());
     }
     if started && never_deployed {
-        let document = lookup::document(&stored.value)?;
         let record = ApiRecord {
             started,
             ..stored.value
         };
+        let document = draft_to_deploy(state, environment, &record, &mut write)?;
         let groups = groups(state, environment);
         let deploy = deployment(
             groups,

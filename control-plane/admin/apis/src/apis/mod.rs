@@ -22,6 +22,7 @@ mod redact;
 mod render;
 mod rights;
 mod rollback;
+mod safe_defaults;
 mod search;
 mod search_filter;
 mod service;

@@ -13,7 +13,7 @@ use tidegate_model::{
 };
 use tidegate_state::{ApiRecord, EnvironmentId, PlanId, Resource, StateReader};
 
-use super::{closed_plans::ClosedPlans, deploy::groups, draft, plan_closure::PlanClosure};
+use super::{closed_plans::ClosedPlans, deploy::groups, draft, plan_closure::PlanClosure, safe_defaults};
 
 /// Prepares moving `plan` (ID or name) to status `next`. The response data is the plan ID.
 pub(super) fn advance(
@@ -135,6 +135,7 @@ pub(super) fn put(
             "the current security type: clients rely on it, so create a new plan to change it";
         return Err(AdminError::field("security.type", expected));
     }
+    complete_plan(state, environment, &stored.value, &mut document, &id)?;
     store(
         state,
         environment,
@@ -142,6 +143,23 @@ pub(super) fn put(
         document,
         &PlanId::unchecked(id),
     )
+}
+
+/// Writes the safe defaults into one plan of a draft.
+fn complete_plan(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    api: &ApiRecord,
+    document: &mut Value,
+    plan: &str,
+) -> Result<(), AdminError> {
+    if let Some(mut completed) = safe_defaults::completed(state, environment, &api.id, document)?
+        && let Some(safe) = find_plan(&mut completed, plan)
+        && let Some(written) = find_plan(document, plan)
+    {
+        *written = safe.take();
+    }
+    Ok(())
 }
 
 /// Prepares removing a plan that is not live from the draft. The response data is the plan ID.

@@ -3,24 +3,18 @@
 use std::{collections::BTreeSet, net::IpAddr};
 
 use serde_json::Value;
-use tidegate_model::{FindingCode, Kind, Notice, NoticeCode, schema::Secrecy};
+use tidegate_model::{FindingCode, Kind, schema::Secrecy};
 use tidegate_policies::secrets::visit_secrets;
 use url::Url;
 
-/// Returns the advice for a definition that has these warnings.
-pub(super) fn advice(kind: Kind, definition: &Value, notices: &[Notice]) -> BTreeSet<FindingCode> {
+/// Returns the advice for a definition.
+pub(super) fn advice(kind: Kind, definition: &Value) -> BTreeSet<FindingCode> {
     let mut found = BTreeSet::new();
     visit_secrets(kind, definition, &mut |secret| {
         if secret.secrecy == Secrecy::Secret && secret.is_literal() {
             found.insert(FindingCode::SecretInDefinition);
         }
     });
-    if notices
-        .iter()
-        .any(|notice| notice.code == NoticeCode::ExactButOpen)
-    {
-        found.insert(FindingCode::LimitFailsOpen);
-    }
     find_connections("", definition, &mut found);
     found
 }
@@ -88,7 +82,7 @@ mod tests {
             let api =
                 json!({"endpointGroups": [{"endpoints": [{"configuration": configuration}]}]});
             assert_eq!(
-                advice(Kind::Api, &api, &[]),
+                advice(Kind::Api, &api),
                 BTreeSet::from_iter(expected),
                 "{api}"
             );

@@ -21,6 +21,7 @@ use tidegate_state::{AssetRecord, Collection as _, Op, Resource};
 use super::{
     NewGroup, deploy,
     kind::Assets,
+    safe_defaults::Running,
     stored::{document_of, parse_definition},
 };
 use crate::deployments::StrategyChoice;
@@ -64,6 +65,11 @@ impl Declarative for Assets {
     ) -> Result<Prepared<Self>, AdminError> {
         let mut canonical = with_id(document, stored, &mint::resource_id("asset", seed));
         set_manager(&mut canonical, before, request.managed_by)?;
+        if let Some(stored) = stored {
+            let running = Running::of(request.state, request.environment, self.0, &stored.id)?;
+            let preserved = running.preserved(&canonical, &document.defaulted);
+            canonical = preserved.unwrap_or(canonical);
+        }
         let asset = validate(self.0, &canonical, stored)?;
         let mut notices = document.notices.clone();
         notices.extend(tidegate_check::check_asset(&canonical, &asset).1);

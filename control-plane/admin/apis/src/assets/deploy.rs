@@ -19,11 +19,12 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::DeployAssetRequest;
 use tidegate_state::{
-    AssetRecord, EnvironmentId, Op, Resource, RolloutSubject, StateReader, op::DeployAsset, query,
+    AssetRecord, EnvironmentId, Op, Resource, RolloutSubject, StateReader, op::{DeployAsset, PutAsset}, query,
 };
 
 use super::{
     Assets,
+    safe_defaults::Running,
     stored::{document_of, newest_object, object, parse_definition},
 };
 use crate::deployments::{self, StrategyChoice};
@@ -45,7 +46,19 @@ pub(super) fn deploy_draft(
     Assets(kind).check_etag(record, &request.if_match)?;
     let mut write = PreparedWrite::default();
     require_revision(&mut write, environment, Assets(kind), stored);
-    let document = document_of(record)?;
+    let mut document = document_of(record)?;
+    let running = Running::of(state, environment, kind, &record.id)?;
+    if let Some(completed) = running.completed(state, &document)? {
+        document = completed;
+        let put = PutAsset {
+            environment: environment.to_owned(),
+            record: AssetRecord {
+                document: to_bytes(&document)?,
+                ..record.clone()
+            },
+        };
+        write.ops.push(put.into());
+    }
     let asset = parse_definition(kind, &document)?;
     let violations = blockers(state, environment, &record.id, &asset, &document)?;
     if !violations.is_empty() {
@@ -265,7 +278,6 @@ fn serialised<T: serde::Serialize>(object: &T) -> Result<Bytes, AdminError> {
 mod tests {
     use serde_json::json;
     use tidegate_control_admin_core::testing::{Cluster, ENV};
-    use tidegate_state::op::PutAsset;
 
     use super::*;
 

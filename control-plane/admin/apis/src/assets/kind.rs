@@ -40,6 +40,8 @@ impl ResourceType for Assets {
         spelling: DocumentFormat,
         metadata: &ExportInfo,
     ) -> Option<String> {
-        export_asset(self.0, canonical, spelling, metadata)
+        let mut explicit = canonical.clone();
+        tidegate_check::edition::spell_out_old_defaults(self.0.kind(), &mut explicit);
+        export_asset(self.0, &explicit, spelling, metadata)
     }
 }

@@ -15,6 +15,7 @@ mod objects;
 mod render;
 mod review;
 mod rights;
+mod safe_defaults;
 mod service;
 mod shared_steps;
 mod stored;
@@ -30,7 +31,7 @@ pub use self::{
     groups::{Groups, NewGroup},
     kind::Assets,
     objects::Objects,
-    review::{steps_to_review, undeployable_definitions, unsafe_definitions},
+    review::{definitions_with_old_defaults, steps_to_review, undeployable_definitions, unsafe_definitions},
     rights::AssetRules,
     service::AssetService,
     shared_steps::SharedSteps,

@@ -2,7 +2,7 @@
 //! those that `doctor` has advice for.
 
 use serde_json::Value;
-use tidegate_check::{SharedFlows, check_expanded, undeployable, undeployable_asset};
+use tidegate_check::{SharedFlows, check_expanded, edition::missing_safe_defaults, undeployable, undeployable_asset};
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::{
     Asset, AssetKind, FindingCode, Kind, Notice, NoticeCode, Violation, asset::ORGANIZATION_ID,
@@ -57,6 +57,20 @@ pub fn undeployable_definitions(
     Ok(found)
 }
 
+/// Describes each deployed API, group in use and organisation that lacks a safe default, by its name and the first such field.
+pub fn definitions_with_old_defaults(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+) -> Result<Vec<String>, AdminError> {
+    let apis = ApiSteps::of(state, environment)?;
+    let mut found: Vec<_> = apis.old_defaults.by_key().keys().cloned().collect();
+    for asset in assets_in_use(state, environment)? {
+        let definition = DeployedObject::of(&asset.object).definition;
+        found.extend(describe_old_default(&asset.owner, asset.kind, definition));
+    }
+    Ok(found)
+}
+
 /// Returns the advice for the deployed APIs, their groups and the organisation, each with the name of its subject.
 pub fn unsafe_definitions(
     state: &dyn StateReader,
@@ -69,11 +83,7 @@ pub fn unsafe_definitions(
         .cloned()
         .collect();
     for asset in assets_in_use(state, environment)? {
-        let codes = advice(
-            asset.kind,
-            DeployedObject::of(&asset.object).definition,
-            &asset.notices,
-        );
+        let codes = advice(asset.kind, DeployedObject::of(&asset.object).definition);
         found.extend(codes.into_iter().map(|code| (code, asset.owner.clone())));
     }
     Ok(found)
@@ -130,11 +140,18 @@ fn describe_first(owner: &str, blockers: &[Violation]) -> Option<String> {
         .map(|blocker| format!("{owner} {}", blocker.path))
 }
 
-/// The descriptions of the APIs' own steps and blockers, and the advice for each API with its name.
+fn describe_old_default(owner: &str, kind: Kind, definition: &Value) -> Option<String> {
+    missing_safe_defaults(kind, definition)
+        .first()
+        .map(|field| format!("{owner} {}", field.written_path()))
+}
+
+/// The descriptions of the APIs' own steps, blockers and old defaults, and the advice for each API with its name.
 #[derive(Clone, Default)]
 struct ApiSteps {
     steps: InvertedIndex<String>,
     blockers: InvertedIndex<String>,
+    old_defaults: InvertedIndex<String>,
     advice: InvertedIndex<(FindingCode, String)>,
 }
 
@@ -155,15 +172,18 @@ impl DerivedIndex<ApiId> for ApiSteps {
         let mut steps = Vec::new();
         let mut advised = Vec::new();
         let mut blocker = None;
+        let mut old_default = None;
         if let Some((api, object)) = newest(state, environment, id)? {
             let checked = check_expanded(&api, SharedFlows::NONE);
             steps = describe(&api.name, &checked.own.notices);
             blocker = describe_first(&api.name, &undeployable(&object.definition, &api));
-            let codes = advice(Kind::Api, &object.definition, &checked.own.notices);
+            old_default = describe_old_default(&api.name, Kind::Api, &object.definition);
+            let codes = advice(Kind::Api, &object.definition);
             advised.extend(codes.into_iter().map(|code| (code, api.name.clone())));
         }
         self.steps.set(id, steps);
         self.blockers.set(id, blocker);
+        self.old_defaults.set(id, old_default);
         self.advice.set(id, advised);
         Ok(())
     }

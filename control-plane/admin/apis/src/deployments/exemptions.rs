@@ -4,11 +4,13 @@
 //! the withdrawal of access or the replacement of a credential. Any other deployment has to correct them.
 
 use serde_json::{Map, Value};
+use tidegate_check::edition::{spell_out_old_defaults, write_safe_defaults};
 use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_model::{
     Kind, Violation,
     lenient::Lenient as _,
     outline::Part,
+    release::SUPPORTED,
     schema::{Secrecy, is_blank},
 };
 use tidegate_policies::{controls_access, secrets::visit_secrets};
@@ -72,8 +74,21 @@ pub fn only_restricts(kind: Kind, running: &Value, next: &Value) -> bool {
 
 /// As [`only_restricts`], but the rules of access can change in any way, because their direction cannot always be told.
 pub fn only_changes_access(kind: Kind, running: &Value, next: &Value) -> bool {
-    let remainder = |definition| without_access_rules(without_credentials(kind, definition));
-    running != next && is_within(&remainder(next), &remainder(running), "")
+    // A file gets the safe defaults, and an export spells out the old ones. Neither is a change by its author.
+    let completions: [fn(Kind, &mut Value); 2] = [spell_out_old_defaults, |kind, definition| {
+        write_safe_defaults(kind, definition, SUPPORTED);
+    }];
+    let remainder = |definition: &Value| without_access_rules(without_credentials(kind, definition));
+    let completed = completions.map(|complete| {
+        let (mut running, mut next) = (running.clone(), next.clone());
+        complete(kind, &mut running);
+        complete(kind, &mut next);
+        (running, next)
+    });
+    completed.iter().all(|(running, next)| running != next)
+        && completed
+            .iter()
+            .any(|(running, next)| is_within(&remainder(next), &remainder(running), ""))
 }
 
 /// Removes the resources, which hold users and identity providers, the plans' paths and security settings, and the steps

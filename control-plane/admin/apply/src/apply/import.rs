@@ -1,10 +1,11 @@
 //! Turns a document that describes an API into the documents of an apply request.
 
+use tidegate_check::edition::parse_for_level;
 use tidegate_control_admin_core::AdminError;
 use tidegate_import::{NoFiles, Options};
 use tidegate_model::{
     Edition, OpenapiImport, Violation,
-    document::{SourceDocument, parse_source},
+    document::SourceDocument,
 };
 use tidegate_proto::admin::v1::{ApplyRequest, ImportOptions};
 
@@ -32,6 +33,7 @@ pub(super) fn documents(
     content: &[u8],
     options: &ImportOptions,
     edition: Edition,
+    level: u32,
 ) -> Result<Vec<SourceDocument>, Vec<Violation>> {
     let given = |text: &String| (!text.is_empty()).then(|| text.clone());
     let options = Options {
@@ -47,7 +49,8 @@ pub(super) fn documents(
     let imported = tidegate_import::import(name, content, &options, &NoFiles)?;
     let mut documents = Vec::new();
     for document in [imported.definition].into_iter().chain(imported.page) {
-        documents.extend(parse_source(name, document.to_string().as_bytes())?);
+        let read = parse_for_level(name, document.to_string().as_bytes(), level)?;
+        documents.extend(read.into_iter().map(|(document, _lines)| document));
     }
     if let Some(SourceDocument::Api(api)) = documents.first_mut() {
         api.notices.extend(imported.notices);

@@ -33,6 +33,7 @@ mod replaced;
 mod request;
 mod resources;
 mod response;
+mod safe_defaults;
 mod split;
 mod subscription_documents;
 mod terms;

@@ -194,7 +194,7 @@ fn parse_files(
             .flatten();
         let content = rest.as_ref().map_or(&file.content[..], String::as_bytes);
         let parsed = match import {
-            Some((options, edition)) => import::documents(&name, &file.content, options, edition),
+            Some((options, edition)) => import::documents(&name, &file.content, options, edition, level),
             None if rest.as_deref() == Some("") => continue,
             None => parse_for_level(&name, content, level).map(|found| {
                 let found = found.into_iter().map(|(document, own)| {

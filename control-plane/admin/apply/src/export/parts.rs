@@ -22,8 +22,11 @@ use crate::apply::contents::{FILE_NAME, KEY, SEPARATE, TEMPLATE, is_reference, k
 
 /// Maximum size of the pages and media of an export, so that it can be imported.
 const CONTENTS_BYTES_MAX: usize = PAGE_SOURCE_BYTES_MAX - SOURCE_BYTES_MAX;
+/// Stands for the fields that the stored draft lacks, and that an export spells out.
+pub(super) const OLD_DEFAULTS: &str = "x-tidegate-old-defaults";
 /// What a request can exclude, with the fields of the canonical document.
-const PARTS: [(&str, &[&str]); 7] = [
+const PARTS: [(&str, &[&str]); 8] = [
+    ("defaults", &[OLD_DEFAULTS]),
     ("groups", &["groups"]),
     ("media", &["apiMedia"]),
     ("members", &["members"]),

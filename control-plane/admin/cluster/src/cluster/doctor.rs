@@ -15,6 +15,7 @@ use tidegate_telemetry::clock::now_ms;
 
 use super::{
     advice, doctor_access, doctor_analytics, doctor_authority, doctor_certificates,
+    doctor_defaults,
     doctor_discovery::{self, FailingGroups},
     doctor_edges, doctor_isolation, doctor_messages, doctor_nodes, doctor_releases,
     doctor_secrets::{self, SecretReports},
@@ -57,6 +58,7 @@ const CHECKS: &[fn(&CheckContext<'_>, &mut Vec<Finding>) -> CheckResult] = &[
     doctor_certificates::resources,
     doctor_certificates::gateways,
     doctor_steps::check,
+    doctor_defaults::check,
     doctor_access::check,
     doctor_isolation::check,
 ];

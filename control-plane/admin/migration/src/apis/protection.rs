@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
-use tidegate_check::{DictionaryRead, SharedFlows};
+use tidegate_check::{DictionaryRead, SharedFlows, edition::write_safe_defaults};
 use tidegate_control_admin_core::{AdminError, asset_kinds::stored_kind, definition::set_fields};
 use tidegate_impact::{Change, Finding, FindingKind, Running, Subject, impact};
 use tidegate_migration_item::{ItemKey, ItemKind};
 use tidegate_model::{
-    Api, Asset, AssetKind,
+    Api, Asset, AssetKind, Kind,
     asset::{ORGANIZATION_ID, Organization, SharedPolicyGroup},
     deployed_part::deployed_part,
+    release::SUPPORTED,
 };
 use tidegate_state::{AssetRecord, Collection as _};
 
@@ -115,6 +116,8 @@ impl Version {
                 set_fields(property, &json!({"encrypted": false, "encryptable": false}));
             }
         }
+        // Only one of the versions may have them, and they are no protection of Gravitee's.
+        write_safe_defaults(Kind::Api, &mut document, SUPPORTED);
         let Ok(api) = Api::from_canonical(&document) else {
             return Ok(None);
         };
