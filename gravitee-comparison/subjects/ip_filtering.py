@@ -35,6 +35,13 @@ def apis() -> Iterator[Api]:
         f"{kind}-{number}": filtering({kind: entries}, *clients)
         for kind, (number, entries) in product(("whitelistIps", "blacklistIps"), enumerate(ENTRIES))
     }
+    # A blacklist also denies the first and the last address of a range.
+    for number, ends in ((2, (8, 11)), (3, (8,))):
+        cases = [
+            Case(source=f"127.0.0.{host}", note=f"from .{host}", differs=[stricter] if host in ends else [])
+            for host in (7, 8, 9, 11, 12)
+        ]
+        table[f"blacklistIps-{number}"] = filtering({"blacklistIps": ENTRIES[number]}, *cases)
     chains = [forwarded(each) for each in ("10.0.0.1", "10.1.0.1", "10.0.0.1 ,10.0.0.2", "")]
     first = Differs(ROW, "body", re.compile(r"Your IP \(10.1.0.1, 10.1.0.2\).*"), re.compile(r"Your IP \(10.1.0.1\).*"))
     listed = ["10.0.0.0/24"]

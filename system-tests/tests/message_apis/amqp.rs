@@ -19,6 +19,7 @@ pub(super) fn rabbitmq_api(name: &str, broker: &Broker, tls: bool) -> Api {
         &own,
         &json!({"consumer": side, "producer": side, "security": security(broker, tls)}),
     )
+    .shared("/producer/mandatory", false)
 }
 
 pub(super) fn solace_api(name: &str, broker: &Broker, tls: bool, topic: &str) -> Api {
@@ -35,6 +36,7 @@ pub(super) fn solace_api(name: &str, broker: &Broker, tls: bool, topic: &str) ->
         &own,
         &json!({"consumer": side, "producer": side, "security": security(broker, tls)}),
     )
+    .shared("/producer/mandatory", false)
 }
 
 /// Calls RabbitMQ's HTTP API.

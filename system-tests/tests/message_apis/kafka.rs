@@ -291,7 +291,7 @@ fn failover_uses_the_endpoint_that_can_be_reached() -> anyhow::Result<()> {
         );
         api.set(
             "/failover",
-            json!({"enabled": true, "maxRetries": 1, "slowCallDuration": 25_000}),
+            json!({"enabled": true, "maxRetries": 1, "slowCallDuration": 25_000, "idempotentOnly": false}),
         )
     };
     let edge = Edge::start(&[api("news", &cluster.servers), api("down", &closed)])?;

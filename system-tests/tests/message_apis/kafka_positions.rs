@@ -84,8 +84,8 @@ fn read_committed_leaves_out_aborted_transactions() -> anyhow::Result<()> {
     let cluster = Cluster::shared("transactional", 1)?;
     cluster.run("transactions first aborted second")?;
     let edge = Edge::start(&[
-        kafka_api("all", &cluster),
-        kafka_api("committed", &cluster).shared("/consumer/isolationLevel", "read_committed"),
+        kafka_api("all", &cluster).shared("/consumer/isolationLevel", "read_uncommitted"),
+        kafka_api("committed", &cluster),
     ])?;
     assert_eq!(
         contents(&edge.page("/all?limit=3", "me")?),

@@ -40,7 +40,7 @@ fn quorum_queues_lose_nothing_and_only_the_edges_own_are_removed() -> anyhow::Re
     let apis = [
         with_webhook(existing, "at-least-once"),
         with_webhook(api("own"), "at-least-once"),
-        api("mandatory").shared("/producer/mandatory", true),
+        api("mandatory").shared("/producer/mandatory", json!(null)),
     ];
     let edge = Edge::of(start(&[], &[], &apis)?, &[])?;
 
