@@ -58,7 +58,7 @@ pub(crate) struct CertificateUpload {
     /// Server names to use it for; by default all its DNS names
     #[arg(long, value_delimiter = ',')]
     pub host: Vec<String>,
-    /// Sharding tags of the edges that get it
+    /// Sharding tags; an edge gets it if it has any of them
     #[arg(long, value_delimiter = ',')]
     pub tag: Vec<String>,
     /// ID or name of the API whose editors manage it; by default it belongs to the environment

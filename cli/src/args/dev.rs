@@ -11,7 +11,7 @@ pub(crate) struct DevArgs {
     /// Number of edge gateways
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(0..=32))]
     pub edges: u8,
-    /// Sharding tags per edge, separated by semicolons, such as "a,!b;c"
+    /// Sharding tags per edge, separated by semicolons, such as "a,!b;c"; an edge without any gets "*"
     #[arg(
         long,
         value_name = "TAGS",

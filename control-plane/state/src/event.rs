@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use prost::Message;
 
-use crate::{EnvironmentId, Hash, ReadError, ResourceKind, Table};
+use crate::{EnvironmentId, Hash, ReadError, ResourceKind, Table, record::TagSet};
 
 /// One change. Events of a transaction are in order; all carry its log index.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -46,7 +46,7 @@ pub struct LiveChange {
     /// Sharding tags of the API the object belongs to.
     pub tags: Vec<String>,
     /// Sharding tags of each plan of that API.
-    pub plan_tags: Vec<Vec<String>>,
+    pub plan_tags: Vec<TagSet>,
     /// True if the object is in every view of the environment.
     pub is_everywhere: bool,
 }

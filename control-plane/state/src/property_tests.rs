@@ -74,7 +74,7 @@ fn deploy() -> impl Strategy<Value = Op> {
     (environment(), name("api"), 1..4_u64, tags(), shared).prop_map(
         |(environment, api_id, number, tags, (group, [has_dynamic_values, is_candidate]))| {
             let object = Bytes::from(format!("{api_id} {number}"));
-            let plan_tags = vec![TagSet { tags: tags.clone() }];
+            let plan_tags = vec![TagSet::from(tags.clone())];
             op::Deploy {
                 environment: EnvironmentId::unchecked(environment),
                 api_id: ApiId::unchecked(api_id),

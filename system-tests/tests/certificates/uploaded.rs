@@ -66,7 +66,7 @@ fn all_listeners_of_matching_edges_serve_an_upload_without_files() -> anyhow::Re
         "--tcp=mqtt=127.0.0.1:0",
         "--kafka=127.0.0.1:0",
         "--kafka-domain=shop.test",
-        "--tags=!us",
+        "--tags=*,!us",
     ];
     let edge = system.add_edge("bare", &bundle(&system, "bare", &[])?, &listeners)?;
     system.deploy("shop.yaml", &keyless("Shop", "/", upstream.address()))?;
@@ -114,7 +114,7 @@ fn all_listeners_of_matching_edges_serve_an_upload_without_files() -> anyhow::Re
     upload(&system, &new_file, &["--tag", "us"])?;
     wait_until_gone(https, "localhost", &new)?;
 
-    // An edge without tags gets every certificate, prefers it to its file, and keeps it in its cache.
+    // An edge with `*`, as that of `dev`, gets every certificate, prefers it to its file, and keeps it in its cache.
     let untagged = system.address("edges", 0, "https")?;
     TlsClient::wait(untagged, "localhost", &new)?;
     let node = system.kill("control-1")?;

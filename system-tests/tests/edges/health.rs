@@ -172,6 +172,7 @@ fn every_node_names_each_broken_api_with_its_region_and_cause() -> anyhow::Resul
         &[
             "--region",
             "eu",
+            "--tags=*",
             "--relay=127.0.0.1:0",
             "--kafka-plain=127.0.0.1:0",
         ],
@@ -180,7 +181,7 @@ fn every_node_names_each_broken_api_with_its_region_and_cause() -> anyhow::Resul
     let edge = join(
         &system,
         "fra",
-        &["--region", "eu", "--via", &via, "--memory-budget-mib", "16"],
+        &["--region", "eu", "--via", &via, "--memory-budget-mib=16", "--tags=*"],
     )?;
     join(&system, "nyc", &["--region", "us", "--tags", "us"])?;
     eventually("the edge to follow the relay", TEST_TIMEOUT, || {

@@ -5,10 +5,11 @@ use tidegate_testkit::{System, TEST_TIMEOUT, Upstream, eventually, http};
 
 #[test]
 fn an_edge_gets_what_its_tags_entitle_it_to() -> anyhow::Result<()> {
-    // Edge 1 includes a and excludes b, edge 2 excludes b only, edge 3 takes everything.
+    // Edge 1 includes a and excludes b, edge 2 takes all but b, edge 3 takes everything, and edge 4 includes nothing.
+    let tags = "a,!b;*,!b;;!b";
     let system = System::start(
         &TIDEGATE,
-        &["--no-sample", "--edges", "3", "--edge-tags", "a,!b;!b;"],
+        &["--no-sample", "--edges", "4", "--edge-tags", tags],
     )?;
     let upstream = Upstream::start("tagged")?;
     for (name, tags) in [
@@ -17,9 +18,11 @@ fn an_edge_gets_what_its_tags_entitle_it_to() -> anyhow::Result<()> {
         ("B", "b"),
         ("AB", "a, b"),
         ("C", "c"),
+        ("AC", "a, c"),
     ] {
         let spec = match tags {
             "" => String::new(),
+            "a, c" => format!("  tags: [{tags}]\n  tagMatch: all\n"),
             tags => format!("  tags: [{tags}]\n"),
         };
         let path = format!("/{}", name.to_lowercase());
@@ -30,18 +33,25 @@ fn an_edge_gets_what_its_tags_entitle_it_to() -> anyhow::Result<()> {
         Ok(http::get(system.edge(edge)?, path)?.status == 200)
     };
     for (path, expected) in [
-        ("/none", [false, true, true]),
-        ("/a", [true, true, true]),
-        ("/b", [false, false, true]),
-        ("/ab", [false, false, true]),
-        ("/c", [false, true, true]),
+        ("/none", [false, true, true, true]),
+        ("/a", [true, true, true, false]),
+        ("/b", [false, false, true, false]),
+        ("/ab", [false, false, true, false]),
+        ("/c", [false, true, true, false]),
+        ("/ac", [false, true, true, false]),
     ] {
         for (edge, expected) in expected.into_iter().enumerate() {
             assert_eq!(serves(edge, path)?, expected, "{path} on edge {}", edge + 1);
         }
     }
     let edges = system.json(&["edges"])?;
-    assert_eq!(edges[0]["tags"], serde_json::json!(["a", "!b"]), "{edges}");
+    let listed: Vec<_> = (0..4).map(|edge| edges[edge]["tags"].clone()).collect();
+    assert_eq!(
+        serde_json::json!(listed),
+        serde_json::json!([["a", "!b"], ["*", "!b"], ["*"], ["!b"]])
+    );
+    let error = system.fails(&["export", "AC", "--format", "gravitee"])?;
+    assert!(error.contains("`tags` says `all`"), "{error}");
     Ok(())
 }
 

@@ -31,7 +31,7 @@ fn a_default_strategy_applies_and_users_can_end_a_rollout_at_once() -> anyhow::R
     assert_eq!(set_default(&fleet, &strategy)?.0, 0);
     fleet.deploy(&tagged("old"), "--no-waves --wait")?;
     fleet.join("canary", &["--tags", "canary"])?;
-    fleet.join("plain", &[])?;
+    fleet.join("plain", &["--tags", "*"])?;
 
     let endings: [(&[&str], &str); 3] = [
         (&["rollout", "abort", "Shop"], "has aborted it in wave 1"),

@@ -78,7 +78,7 @@ pub(super) struct Edge {
 
 impl Edge {
     /// Starts the edge `name` of `region`, with the `tidegate-edge` beside the program `tidegate`. An edge of the region
-    /// `eu` also has that tag and tenant.
+    /// `eu` also has that tag and tenant, and any other gets everything.
     pub(super) fn start(
         tidegate: &str,
         folder: &Path,
@@ -95,7 +95,7 @@ impl Edge {
                 format!("--kafka-plain={GATEWAY_HOST}:{KAFKA_PORT}"),
             ]);
         } else {
-            settings.push("--http=127.0.0.1:0".to_owned());
+            settings.extend(["--tags=*".to_owned(), "--http=127.0.0.1:0".to_owned()]);
         }
         let listeners = ["--https=127.0.0.1:0", "--technical=127.0.0.1:0"];
         settings.extend(

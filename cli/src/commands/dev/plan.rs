@@ -2,14 +2,14 @@
 //! back on the same ports where they are still free.
 
 use std::{
-    collections::{BTreeSet, HashMap},
+    collections::HashMap,
     fs::{self, File, TryLockError},
     net::{Ipv4Addr, SocketAddr, TcpListener},
 };
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tidegate_model::{TagError, TagSelector};
+use tidegate_model::{ShardingTags, TagError, TagSelector, tags::WILDCARD};
 
 use super::layout::Layout;
 use crate::{
@@ -147,7 +147,10 @@ impl Plan {
         let chosen = chosen.and_then(|address| address.parse::<SocketAddr>().ok());
         let chosen = chosen.filter(|address| address.port() != 0);
         let gateways = self.edges.iter().flat_map(|edge| {
-            let tags: Vec<_> = edge.tags.split_terminator(',').collect();
+            let tags: Vec<_> = match edge.tags.as_str() {
+                "" => vec![WILDCARD],
+                written => written.split_terminator(',').collect(),
+            };
             let mut kafka = chosen.unwrap_or(edge.kafka);
             if kafka.ip().is_unspecified() {
                 kafka = loopback(kafka.port());
@@ -214,12 +217,12 @@ impl ControlAddresses {
 impl EdgeAddresses {
     /// True if the edge gets APIs without tags, such as the sample.
     pub(super) fn takes_untagged(&self) -> bool {
-        selector(&self.tags).is_ok_and(|selector| selector.accepts(&BTreeSet::new()))
+        selector(&self.tags).is_ok_and(|selector| selector.accepts(&ShardingTags::default()))
     }
 }
 
 fn selector(tags: &str) -> Result<TagSelector, TagError> {
-    TagSelector::parse(&tags.split(',').collect::<Vec<_>>())
+    TagSelector::parse_setting(&tags.split(',').collect::<Vec<_>>())
 }
 
 /// Fallback ports: below the range that outgoing connections take their ports from, so that a process that starts again

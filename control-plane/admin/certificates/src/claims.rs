@@ -94,7 +94,7 @@ fn replaced(state: &dyn StateReader, put: &PutDocument) -> Result<Option<Certifi
 /// Returns the hosts of a stored certificate that its team may keep in `spec`.
 fn granted<'a>(before: Option<&'a Certificate>, spec: &Certificate) -> &'a [String] {
     before
-        .filter(|before| before.tags == spec.tags)
+        .filter(|before| before.tags == spec.tags && before.tag_match == spec.tag_match)
         .map_or(&[], |before| &before.hosts)
 }
 

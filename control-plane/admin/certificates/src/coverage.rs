@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use tidegate_control_admin_apis::{claims::claims_of, isolation::RouteIndex};
 use tidegate_control_admin_core::{AdminError, CheckRule, PendingWrite, paging, write::Notices};
 use tidegate_model::{
-    Kind, Notice, NoticeCode, TagSelector,
+    Kind, Notice, NoticeCode, ShardingTags, TagSelector,
     certificate::{Certificate, covers},
     tags::fold,
 };
 use tidegate_state::{
-    Collection as _, EnvironmentId, Op, StateReader,
+    Collection as _, EnvironmentId, Op, StateReader, TagSet,
     derived::DerivedIndex as _,
     op::{Deploy, PutDocument},
     query,
@@ -58,6 +58,14 @@ impl CheckRule for TagCoverage {
     }
 }
 
+/// Returns the tags of a deployed API, with those that all its plans require.
+fn api_tags(tags: &[String], plans: &[TagSet]) -> ShardingTags {
+    let required = tags
+        .iter()
+        .filter(|tag| plans.iter().all(|plan| plan.required.contains(tag)));
+    ShardingTags::new(tags.iter().cloned(), required.cloned())
+}
+
 struct Check<'a> {
     state: &'a dyn StateReader,
     ops: &'a [Op],
@@ -79,8 +87,9 @@ impl Check<'_> {
         for record in owned_by(self.state, environment, &op.api_id)? {
             hosts.extend(read_spec(&record)?.hosts);
         }
+        let tags = api_tags(&op.tags, &op.plan_tags);
         for host in hosts {
-            messages.extend(self.uncovered(environment, &host, &op.tags)?);
+            messages.extend(self.uncovered(environment, &host, &tags)?);
         }
         Ok(messages)
     }
@@ -101,7 +110,7 @@ impl Check<'_> {
                     .map(|host| (api.to_string(), host.clone())),
             );
         }
-        if before.is_some_and(|before| before.tags != spec.tags) {
+        if before.is_some_and(|before| before.sharding_tags() != spec.sharding_tags()) {
             let index = RouteIndex::of(self.state, environment)?;
             let claims = index.deployed().flat_map(|(routes, _)| &routes.claims);
             let named =
@@ -117,7 +126,8 @@ impl Check<'_> {
                 .any(|op| matches!(op, Op::Deploy(op) if op.api_id.as_str() == api))
                 && let Some(live) = query::live(self.state, environment, "api", &api)?
             {
-                messages.extend(self.uncovered(environment, &host, &live.value.tags)?);
+                let tags = api_tags(&live.value.tags, &live.value.plan_tags);
+                messages.extend(self.uncovered(environment, &host, &tags)?);
             }
         }
         Ok(messages)
@@ -128,7 +138,7 @@ impl Check<'_> {
         &self,
         environment: &EnvironmentId,
         host: &str,
-        tags: &[String],
+        tags: &ShardingTags,
     ) -> Result<Option<String>, AdminError> {
         let mut stored = overlapping(self.state, environment, host)?;
         stored.retain(|record| !is_written(self.ops, &record.id));
@@ -147,26 +157,32 @@ impl Check<'_> {
             .flat_map(|spec| &spec.tags)
             .map(|tag| fold(tag))
             .collect();
-        let missing = tags
-            .iter()
-            .find(|tag| !all.is_empty() && !covered.contains(&fold(tag)));
+        let is_covered = |tag: &String| covered.contains(&fold(tag));
+        // Every edge of the API has each required tag, so one of those is enough.
+        let needs_each = !all.is_empty() && !tags.required().iter().any(is_covered);
+        let missing = tags.iter().find(|tag| needs_each && !is_covered(tag));
         if let Some(tag) = missing {
             return Ok(Some(format!(
                 "the API at {host} has the tag {tag}, but its certificate does not: handshakes fail on edges that have only this tag"
             )));
         }
-        // Only a further tag can exclude a certificate from an edge of the API.
-        let tags: BTreeSet<_> = tags.iter().map(|tag| fold(tag)).collect();
-        if covered.is_subset(&tags) {
+        // Only a further tag, or `all`, can keep a certificate from an edge of the API.
+        let folded: BTreeSet<_> = tags.iter().map(|tag| fold(tag)).collect();
+        let certificates: Vec<_> = all.iter().map(|spec| spec.sharding_tags()).collect();
+        if covered.is_subset(&folded) && certificates.iter().all(|own| own.required().is_empty()) {
             return Ok(None);
         }
         let excluding = self.selectors(environment)?.into_iter().find(|edge| {
-            edge.accepts(&tags)
-                && !all
-                    .iter()
-                    .any(|spec| edge.accepts(&spec.tags.iter().cloned().collect()))
+            edge.accepts(tags) && !certificates.iter().any(|own| edge.accepts(own))
         });
-        Ok(excluding.map(|edge| format!("edges with the tags {edge} get the API at {host}, but exclude its certificate: handshakes fail on them")))
+        Ok(excluding.map(|edge| {
+            let edges = if edge.is_untagged_only() {
+                "edges that include no tag".to_owned()
+            } else {
+                format!("edges with the tags {edge}")
+            };
+            format!("{edges} get the API at {host}, but exclude its certificate: handshakes fail on them")
+        }))
     }
 
     /// Returns the tags of the environment's edges.
@@ -179,7 +195,8 @@ impl Check<'_> {
                 if view.environment == *environment {
                     let mut tags = view.inclusions;
                     tags.extend(view.exclusions.iter().map(|tag| format!("!{tag}")));
-                    selectors.extend(TagSelector::parse(&tags).ok());
+                    let parsed = TagSelector::parse(&tags).ok();
+                    selectors.extend(parsed.map(|own| own.untagged_only(view.is_untagged_only)));
                 }
             },
         )?;

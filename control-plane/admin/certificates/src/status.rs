@@ -1,12 +1,13 @@
 //! The state of a certificate, as clients, `doctor` and metrics report it.
 
-use std::collections::BTreeSet;
-
 use serde::Serialize;
 use tidegate_certificate::{Chain, ChainProblem, certificates};
 use tidegate_control_admin_core::AdminError;
 use tidegate_control_distribution::edges::{ObjectStatus, object_status};
-use tidegate_model::certificate::{CERTIFICATE_KIND, Source};
+use tidegate_model::{
+    ShardingTags,
+    certificate::{CERTIFICATE_KIND, Source},
+};
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{EnvironmentId, StateReader, query};
 
@@ -43,7 +44,7 @@ pub struct Status {
     #[serde(skip)]
     pub name: String,
     #[serde(skip)]
-    pub tags: BTreeSet<String>,
+    pub tags: ShardingTags,
     #[serde(skip)]
     pub id: String,
     #[serde(skip)]
@@ -141,7 +142,7 @@ impl Status {
                 Source::Secret { chain, .. } => Some(chain),
                 Source::Acme(_) | Source::Uploaded { .. } => None,
             },
-            tags: stored.spec.tags.into_iter().collect(),
+            tags: ShardingTags::matching(stored.spec.tags, stored.spec.tag_match),
             state,
             is_expiring,
             expires_ms,

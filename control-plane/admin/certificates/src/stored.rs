@@ -217,6 +217,7 @@ impl Stored {
             id: id.clone(),
             object: object.as_ref().map(encode).unwrap_or_default().into(),
             tags: spec.tags.clone(),
+            required_tags: spec.sharding_tags().required().iter().cloned().collect(),
             challenges: order
                 .map(|order| encode(&order.challenges))
                 .unwrap_or_default()

@@ -1,6 +1,6 @@
 //! The `AddressService` handler: where clients reach an API and the portal.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use tidegate_control_admin_core::{Call, Store, environment, lookup, portal_settings};
 use tidegate_control_admin_gateways::ApiRoutes;
@@ -8,7 +8,7 @@ use tidegate_control_admin_portal::catalogue::Served;
 use tidegate_control_distribution::edges::EdgeDirectory;
 use tidegate_control_rights::Target;
 use tidegate_model::{
-    Api, TagSelector,
+    Api, ShardingTags, TagSelector,
     access::{Action, Permission},
     portal::Gateway,
 };
@@ -48,10 +48,7 @@ impl address_service_server::AddressService for AddressService {
                 let target = Target::api(&id, &api.id);
                 let sees_listeners =
                     principal.may(&target, Permission::GatewayDefinition, Action::Read)?;
-                let mut portal = portal_settings::read(state, &id)?;
-                if portal.gateways.is_empty() {
-                    portal.gateways = default_gateways.to_vec();
-                }
+                let portal = portal_settings::read_with_gateways(state, &id, &default_gateways)?;
                 let draft = lookup::document(&api)?;
                 let routes = ApiRoutes::read(state, &id, &api.id)?;
                 let mut addresses = Addresses {
@@ -68,7 +65,7 @@ impl address_service_server::AddressService for AddressService {
                 }
                 let has_only_routes =
                     Api::from_canonical(&draft).is_ok_and(|draft| draft.has_only_routes());
-                let tags = (!has_only_routes).then(|| BTreeSet::from_iter(api.tags));
+                let tags = (!has_only_routes).then(|| ShardingTags::of_object(&draft));
                 Ok((addresses, portal, tags, sees_listeners))
             });
         let (addresses, portal, tags, sees_listeners) = read.await?;
@@ -90,7 +87,7 @@ impl address_service_server::AddressService for AddressService {
     }
 }
 
-fn base_urls(gateways: &[Gateway], tags: &BTreeSet<String>) -> Vec<String> {
+fn base_urls(gateways: &[Gateway], tags: &ShardingTags) -> Vec<String> {
     let selecting = gateways.iter().filter(|gateway| gateway.tags.accepts(tags));
     selecting
         .filter_map(|gateway| gateway.url.as_ref().map(without_slash))
@@ -98,7 +95,7 @@ fn base_urls(gateways: &[Gateway], tags: &BTreeSet<String>) -> Vec<String> {
 }
 
 /// Returns where an edge accepts HTTP clients, if it serves an API with these sharding tags.
-fn listener_url(edge: &PeerEdge, environment: &str, tags: &BTreeSet<String>) -> Option<String> {
+fn listener_url(edge: &PeerEdge, environment: &str, tags: &ShardingTags) -> Option<String> {
     let serves = edge.connected
         && edge.environment == environment
         && TagSelector::parse(&edge.tags).is_ok_and(|selector| selector.accepts(tags));
@@ -130,13 +127,13 @@ mod tests {
                 .into(),
             ..PeerEdge::default()
         };
-        let tags = BTreeSet::from(["EU".to_owned()]);
+        let tags = ShardingTags::from_iter(["EU".to_owned()]);
         assert_eq!(
             listener_url(&edge, "prod", &tags).as_deref(),
             Some("https://127.0.0.1:2")
         );
         assert_eq!(listener_url(&edge, "test", &tags), None);
-        assert_eq!(listener_url(&edge, "prod", &BTreeSet::new()), None);
+        assert_eq!(listener_url(&edge, "prod", &ShardingTags::default()), None);
         edge.connected = false;
         assert_eq!(listener_url(&edge, "prod", &tags), None);
     }

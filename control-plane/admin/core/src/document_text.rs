@@ -2,7 +2,11 @@
 
 use bytes::Bytes;
 use serde_json::Value;
-use tidegate_model::document::{SourceOptions, ambiguous_numbers, parse_value};
+use tidegate_model::{
+    ErrorCode,
+    document::{DocumentFormat, SourceOptions, ambiguous_numbers, parse_value},
+    tags::path_that_needs_all,
+};
 use tidegate_proto::admin::v1::{
     ApplyRequest, ExportApiResponse, Notice, PutPlanRequest, SourceDocument,
 };
@@ -19,6 +23,23 @@ pub fn of(document: &[u8]) -> String {
     } else {
         String::new()
     }
+}
+
+/// Fails if an export of `canonical` in `format` would select more edges. Gravitee reads every list of tags as `any`, and no
+/// single tag can stand for several, since gateways exclude tags by name.
+pub fn require_same_edges(canonical: &Value, format: DocumentFormat) -> Result<(), AdminError> {
+    let path = path_that_needs_all(canonical).filter(|_| format != DocumentFormat::Native);
+    let Some(path) = path else {
+        return Ok(());
+    };
+    let message = format!(
+        "cannot export in Gravitee's formats: `{path}` says `all`, and Gravitee would use every gateway that has one of \
+         these tags; write `{{any: [...]}}` or a single tag, or export as tidegate/v2"
+    );
+    Err(AdminError::precondition(
+        ErrorCode::FormatUnsupported,
+        message,
+    ))
 }
 
 /// Builds the response of an export.

@@ -1,8 +1,6 @@
 //! Determines which edges receive a deployed object.
 
-use std::collections::BTreeSet;
-
-use tidegate_model::tags::TagSelector;
+use tidegate_model::tags::{ShardingTags, TagSelector, UNTAGGED_ONLY, WILDCARD};
 use tidegate_proto::raft::v1::PeerEdge;
 use tidegate_state::{EnvironmentId, LiveRecord, ReadError, StateReader, op::Deploy, query};
 
@@ -10,8 +8,8 @@ use tidegate_state::{EnvironmentId, LiveRecord, ReadError, StateReader, op::Depl
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Entitlement {
     environment: EnvironmentId,
-    pub tags: BTreeSet<String>,
-    pub plan_tags: Vec<BTreeSet<String>>,
+    pub tags: ShardingTags,
+    pub plan_tags: Vec<ShardingTags>,
     /// Whether every edge of the environment receives the object.
     is_everywhere: bool,
 }
@@ -23,7 +21,7 @@ impl Entitlement {
             environment: environment.to_owned(),
             tags: live.tags.into_iter().collect(),
             plan_tags: plan_tags
-                .map(|set| set.tags.into_iter().collect())
+                .map(|plan| ShardingTags::new(plan.tags, plan.required))
                 .collect(),
             is_everywhere: live.is_everywhere,
         }
@@ -53,6 +51,16 @@ impl Entitlement {
     pub fn includes_selector(&self, selector: &TagSelector) -> bool {
         self.is_everywhere || selector.entitles(&self.tags, &self.plan_tags)
     }
+}
+
+/// Returns the tags of an edge as its `--tags` would state them.
+pub fn written_tags(edge: &PeerEdge) -> Vec<String> {
+    let is_admitted = !edge.rejected && !edge.view_id.is_empty();
+    let includes_none = edge.tags.iter().all(|tag| tag.starts_with('!'));
+    let has_wildcard = is_admitted && includes_none && !edge.untagged_only;
+    let wildcard = has_wildcard.then(|| WILDCARD.to_owned());
+    let tags = edge.tags.iter().filter(|tag| *tag != UNTAGGED_ONLY);
+    wildcard.into_iter().chain(tags.cloned()).collect()
 }
 
 /// Returns whether the edge was revoked and has not rejoined.

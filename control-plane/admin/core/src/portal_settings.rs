@@ -2,9 +2,9 @@
 
 use tidegate_model::{
     Kind,
-    portal::{PORTAL_NAME, Portal},
+    portal::{Gateway, PORTAL_NAME, Portal},
 };
-use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader};
+use tidegate_state::{Collection as _, DocumentRecord, EnvironmentId, StateReader, query};
 
 use crate::{AdminError, lookup};
 
@@ -13,6 +13,23 @@ pub fn read(state: &dyn StateReader, environment: &EnvironmentId) -> Result<Port
     lookup::environment(state, environment)?;
     let stored = lookup::documents(Kind::Portal).get(state, environment, PORTAL_NAME)?;
     parse(stored.as_ref().map(|stored| &stored.value))
+}
+
+/// As [`read`], with `gateways` unless the portal lists its own. Their tags select what those of edges do at the cluster's level.
+pub fn read_with_gateways(
+    state: &dyn StateReader,
+    environment: &EnvironmentId,
+    gateways: &[Gateway],
+) -> Result<Portal, AdminError> {
+    let mut portal = read(state, environment)?;
+    if portal.gateways.is_empty() {
+        portal.gateways = gateways.to_vec();
+    }
+    let level = query::feature_level(state)?;
+    for gateway in &mut portal.gateways {
+        gateway.tags = std::mem::take(&mut gateway.tags).at_level(level);
+    }
+    Ok(portal)
 }
 
 /// Parses a stored portal; without one, returns the defaults.

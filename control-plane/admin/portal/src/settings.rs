@@ -89,9 +89,5 @@ pub(super) fn settings(
     environment: &EnvironmentId,
     gateways: &[Gateway],
 ) -> Result<Portal, AdminError> {
-    let mut portal = portal_settings::read(state, environment)?;
-    if portal.gateways.is_empty() {
-        portal.gateways = gateways.to_vec();
-    }
-    Ok(portal)
+    portal_settings::read_with_gateways(state, environment, gateways)
 }

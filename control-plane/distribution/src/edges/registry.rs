@@ -126,6 +126,7 @@ impl Registry {
         edge.environment.clone_from(&hello.environment);
         edge.region.clone_from(&hello.region);
         edge.tags.clone_from(&hello.tags);
+        edge.untagged_only = hello.untagged_only;
         edge.version.clone_from(&hello.version);
         view_id.clone_into(&mut edge.view_id);
         edge.connected = true;
@@ -290,6 +291,7 @@ impl Registry {
             environment: edge.environment.clone(),
             region: edge.region.clone(),
             tags: edge.tags.clone(),
+            untagged_only: edge.untagged_only,
             tenant: edge.tenant.clone(),
             version: edge.version.clone(),
             view_id: edge.view_id.clone(),

@@ -22,6 +22,7 @@ fn hello(edge_id: &str) -> ValidHello {
         region: "eu".to_owned(),
         environment: "DEFAULT".to_owned(),
         tags: vec!["a".to_owned()],
+        untagged_only: false,
         held: None,
         held_view_id: String::new(),
         keyset_version: 0,

@@ -126,6 +126,8 @@ pub(super) struct Admitted {
     /// Changes when a keyset is added after the initial ones.
     pub(super) keysets: watch::Receiver<u64>,
     pub(super) keyset_version: u64,
+    /// Whether the edge gets tagged objects only because the feature level has not been raised yet.
+    pub(super) awaits_level: bool,
 }
 
 /// Admits or rejects an edge, within the admission timeout.
@@ -173,15 +175,17 @@ async fn try_admit(
     let parts = &shared.parts;
     let deadline = Instant::now() + parts.settings.admission;
     let hello = verify_hello(check_hello(hello)?, identity)?;
-    let selector = granted(&hello.tags, &identity.allowed_tags)?;
+    let state = parts.consensus.state();
+    let wanted = granted(&hello.tags, &identity.allowed_tags)?.untagged_only(hello.untagged_only);
+    let selector = wanted.clone().at_level(query::feature_level(&state)?);
     let view_id = view_id(&hello.environment, &selector);
     // From here on, use the granted tags instead of the requested ones: other components derive the
     // edge's entitlement from them.
     let hello = ValidHello {
         tags: selector.to_list(),
+        untagged_only: wanted.is_untagged_only(),
         ..hello
     };
-    let state = parts.consensus.state();
     let environment_id = EnvironmentId::unchecked(&hello.environment);
     let environment = query::environment(&state, &environment_id)?
         .ok_or_else(|| AdmissionError::UnknownEnvironment(hello.environment.clone()))?;
@@ -228,6 +232,7 @@ async fn try_admit(
         params,
         keysets: keysets_added,
         keyset_version,
+        awaits_level: selector != wanted,
     })
 }
 
@@ -305,6 +310,7 @@ async fn register(
         view_id: view_id.to_owned(),
         inclusions: selector.inclusions().iter().cloned().collect(),
         exclusions: selector.exclusions().iter().cloned().collect(),
+        is_untagged_only: selector.is_untagged_only(),
     };
     let txn = Txn {
         // Registering twice is allowed, and a removed view may come back: never the same key.

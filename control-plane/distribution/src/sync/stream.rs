@@ -9,10 +9,11 @@ use std::{
 
 use futures::{StreamExt as _, future::BoxFuture, stream::FuturesUnordered};
 use tidegate_control_credentials::EdgeIdentity;
+use tidegate_model::tags::UNTAGGED_ONLY_SINCE;
 use tidegate_proto::sync::v1::{
     EdgeMessage, Hello, NodeMessage, SignedKeyset, edge_message, node_message,
 };
-use tidegate_state::EnvironmentId;
+use tidegate_state::{EnvironmentId, query::feature_level};
 use tidegate_sync::{
     limits::dead_after_ms,
     node::{Delta, Effect, Input, NodeSession},
@@ -138,6 +139,8 @@ struct Driver<'a> {
     /// Changes when there may be a keyset that the edge has not received.
     keysets: watch::Receiver<u64>,
     keyset_version: u64,
+    /// See [`Admitted::awaits_level`].
+    awaits_level: bool,
     link: Link,
     queries: PendingQueries,
     /// Full transfer permit, held until the edge has its first view.
@@ -200,6 +203,7 @@ impl<'a> Driver<'a> {
             view_id: admitted.view_id,
             keysets: admitted.keysets,
             keyset_version: admitted.keyset_version,
+            awaits_level: admitted.awaits_level,
             link,
             queries: PendingQueries::default(),
             transfer_permit,
@@ -327,7 +331,18 @@ impl<'a> Driver<'a> {
         self.perform(effects).await
     }
 
+    /// Returns whether the feature level now gives the edge a narrower view, which it gets by connecting again.
+    fn is_view_outdated(&self) -> bool {
+        self.awaits_level
+            && feature_level(&self.shared.parts.consensus.state())
+                .is_ok_and(|level| level >= UNTAGGED_ONLY_SINCE)
+    }
+
     async fn perform(&mut self, effects: Vec<Effect>) -> StreamStatus {
+        // Checked before each message, so that nothing which is deployed at the new level reaches the edge.
+        if self.is_view_outdated() {
+            return StreamStatus::Closed;
+        }
         let views = &self.shared.parts.views;
         for effect in effects {
             match effect {

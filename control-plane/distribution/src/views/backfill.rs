@@ -141,7 +141,7 @@ mod tests {
                 object_hash: Some([1; 32]),
                 object_len: 1,
                 tags: Vec::new(),
-                plan_tags: vec![Vec::new()],
+                plan_tags: vec![Vec::new().into()],
                 is_everywhere: false,
             }),
             ..event()

@@ -5,15 +5,15 @@
 //! one, and compares the published root with the tree at that index.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::{BTreeMap, VecDeque},
     sync::Arc,
 };
 
 use tidegate_model::{
-    TagError, TagSelector,
+    ShardingTags, TagError, TagSelector,
     gateway::{GATEWAY_KIND, ROUTE_KIND},
 };
-use tidegate_state::{EnvironmentId, LiveChange, ReadError, ViewRecord, query};
+use tidegate_state::{EnvironmentId, LiveChange, ReadError, TagSet, ViewRecord, query};
 use tidegate_sync::{edge::Position, node::PublishedView};
 use tidegate_view::{Hash, Manifest, SignedManifest, ViewTree};
 
@@ -51,14 +51,18 @@ pub struct LiveObject<'a> {
     /// `None` if the object was removed.
     pub object_hash: Option<Hash>,
     pub(super) object_len: u64,
-    pub tags: BTreeSet<String>,
-    pub plan_tags: Vec<BTreeSet<String>>,
+    pub tags: ShardingTags,
+    pub plan_tags: Vec<ShardingTags>,
     pub is_everywhere: bool,
+}
+
+fn plan_tags(plans: &[TagSet]) -> Vec<ShardingTags> {
+    let convert = |plan: &TagSet| ShardingTags::new(plan.tags.clone(), plan.required.clone());
+    plans.iter().map(convert).collect()
 }
 
 impl<'a> From<&'a LiveChange> for LiveObject<'a> {
     fn from(change: &'a LiveChange) -> Self {
-        let plan_tags = change.plan_tags.iter();
         Self {
             environment: &change.environment,
             kind: &change.kind,
@@ -66,9 +70,7 @@ impl<'a> From<&'a LiveChange> for LiveObject<'a> {
             object_hash: change.object_hash,
             object_len: change.object_len,
             tags: change.tags.iter().cloned().collect(),
-            plan_tags: plan_tags
-                .map(|tags| tags.iter().cloned().collect())
-                .collect(),
+            plan_tags: plan_tags(&change.plan_tags),
             is_everywhere: change.is_everywhere,
         }
     }
@@ -84,7 +86,6 @@ impl<'a> LiveObject<'a> {
         found: &'a query::LiveObject,
     ) -> Result<Self, ReadError> {
         let record = &found.record;
-        let plan_tags = record.plan_tags.iter();
         Ok(Self {
             environment,
             kind: &found.kind,
@@ -92,9 +93,7 @@ impl<'a> LiveObject<'a> {
             object_hash: Some(query::hash_of(&record.object_hash)?),
             object_len: record.object_len,
             tags: record.tags.iter().cloned().collect(),
-            plan_tags: plan_tags
-                .map(|set| set.tags.iter().cloned().collect())
-                .collect(),
+            plan_tags: plan_tags(&record.plan_tags),
             is_everywhere: record.is_everywhere,
         })
     }
@@ -140,7 +139,7 @@ impl TrackedView {
         let tree = ViewTree::new();
         Ok(Self {
             environment: record.environment.clone(),
-            selector: TagSelector::parse(&tags)?,
+            selector: TagSelector::parse(&tags)?.untagged_only(record.is_untagged_only),
             versions: VecDeque::from([(index, tree.clone())]),
             tree,
             built_at: index,
@@ -191,7 +190,7 @@ impl TrackedView {
     fn put(&mut self, object: &LiveObject<'_>) -> bool {
         let is_entitled = || {
             if is_routing(object.kind) {
-                // An edge without tags gets every API, but must not open the ports of every cluster or get its keys.
+                // An edge with `*` gets every API, but must not open the ports of every cluster or get its keys.
                 !self.selector.inclusions().is_disjoint(&object.tags)
             } else {
                 object.is_everywhere || self.selector.entitles(&object.tags, &object.plan_tags)
@@ -376,7 +375,7 @@ mod tests {
             view_id: "DEFAULT/v".to_owned(),
             environment: "DEFAULT".into(),
             inclusions: inclusions.iter().map(|&tag| tag.to_owned()).collect(),
-            exclusions: Vec::new(),
+            ..ViewRecord::default()
         }
     }
 
@@ -397,7 +396,7 @@ mod tests {
             object_hash: Some([content; 32]),
             object_len: 10,
             tags: tags.iter().map(|&tag| tag.to_owned()).collect(),
-            plan_tags: vec![Vec::new()],
+            plan_tags: vec![TagSet::default()],
             is_everywhere: false,
         }
     }
@@ -465,6 +464,34 @@ mod tests {
                 trees.change(2, &change);
                 assert_eq!(root_at(&trees, 2) != EMPTY_ROOT, has_it, "{kind} {tags:?}");
             }
+        }
+    }
+
+    #[test]
+    fn an_untagged_view_has_nothing_with_tags() {
+        let record = ViewRecord {
+            is_untagged_only: true,
+            ..record(&[])
+        };
+        for kind in ["api", "subscription", "certificate"] {
+            for tags in [&["internal"][..], &[][..]] {
+                let mut view = TrackedView::new(&record, 1).unwrap();
+                let mut change = put("one", 1, tags);
+                kind.clone_into(&mut change.kind);
+                view.change(2, &LiveObject::from(&change));
+                assert_eq!(view.root() != EMPTY_ROOT, tags.is_empty(), "{kind}");
+            }
+        }
+    }
+
+    #[test]
+    fn required_tags_keep_an_object_from_views_with_only_some() {
+        for (tags, has_it) in [(["public", "eu"], false), (["internal", "eu"], true)] {
+            let mut trees = trees(&tags, 1);
+            let mut change = put("one", 1, &["internal", "eu"]);
+            change.plan_tags[0].required = change.tags.clone();
+            trees.change(2, &change);
+            assert_eq!(root_at(&trees, 2) != EMPTY_ROOT, has_it, "{tags:?}");
         }
     }
 

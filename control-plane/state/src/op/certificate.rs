@@ -32,6 +32,9 @@ pub struct PublishCertificate {
     /// The object with its open challenges, which is in every view; empty for none.
     #[prost(bytes = "bytes", tag = "5")]
     pub challenges: Bytes,
+    /// Those of `tags` that an edge must all include.
+    #[prost(string, repeated, tag = "6")]
+    pub required_tags: Vec<String>,
 }
 
 pub(super) fn publish(
@@ -56,7 +59,10 @@ pub(super) fn publish(
             object_len: live::length(object),
             tags: op.tags.clone(),
             // Views select it like an API with one plan that has no tags.
-            plan_tags: vec![TagSet::default()],
+            plan_tags: vec![TagSet {
+                tags: Vec::new(),
+                required: op.required_tags.clone(),
+            }],
             is_everywhere: kind == CHALLENGES,
             ..LiveRecord::default()
         };

@@ -6,7 +6,6 @@ use crate::{
     EnvironmentId, LiveChange, LiveRecord, ReadError, ResourceKind, Table, key,
     op::{feed::PROPERTIES, subscription},
     query::stored_hash,
-    record::TagSet,
     txn_overlay::TxnOverlay,
 };
 
@@ -137,11 +136,7 @@ fn emit_event(
         object_hash,
         object_len: record.object_len,
         tags: record.tags.clone(),
-        plan_tags: record
-            .plan_tags
-            .iter()
-            .map(|TagSet { tags }| tags.clone())
-            .collect(),
+        plan_tags: record.plan_tags.clone(),
         is_everywhere: record.is_everywhere,
     });
     overlay.events.push(event);

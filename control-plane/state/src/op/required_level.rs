@@ -24,7 +24,42 @@ pub(super) struct Addition {
 }
 
 /// An older node would stop at such an operation, or drop such a field and diverge.
-pub(super) const ADDITIONS: &[Addition] = &[];
+pub(super) const ADDITIONS: &[Addition] = &[
+    Addition {
+        name: "RegisterView.is_untagged_only",
+        since: 9,
+        is_used_by: registers_untagged_view,
+    },
+    Addition {
+        name: "ViewRecord.is_untagged_only",
+        since: 9,
+        is_used_by: registers_untagged_view,
+    },
+    Addition {
+        name: "TagSet.required",
+        since: 9,
+        is_used_by: requires_tags,
+    },
+    Addition {
+        name: "PublishCertificate.required_tags",
+        since: 9,
+        is_used_by: requires_tags,
+    },
+];
+
+fn registers_untagged_view(op: &Op) -> bool {
+    matches!(op, Op::RegisterView(view) if view.is_untagged_only)
+}
+
+fn requires_tags(op: &Op) -> bool {
+    let plans = match op {
+        Op::Deploy(deploy) => &deploy.plan_tags,
+        Op::PutFallback(fallback) => &fallback.plan_tags,
+        Op::PublishCertificate(publish) => return !publish.required_tags.is_empty(),
+        _ => return false,
+    };
+    plans.iter().any(|plan| !plan.required.is_empty())
+}
 
 /// Returns the level that introduced an operation or the fields that it uses.
 pub fn required(op: &Op) -> u32 {

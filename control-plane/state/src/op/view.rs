@@ -34,6 +34,9 @@ pub struct RegisterView {
     /// Tags it excludes.
     #[prost(string, repeated, tag = "4")]
     pub exclusions: Vec<String>,
+    /// Whether it has only what has no tags.
+    #[prost(bool, tag = "5")]
+    pub is_untagged_only: bool,
 }
 
 /// Removes a view that no edge follows any more, with its manifest.
@@ -73,6 +76,7 @@ pub(super) fn register(overlay: &mut TxnOverlay<'_>, op: &RegisterView) -> Resul
         view_id,
         inclusions,
         exclusions,
+        is_untagged_only,
     } = op;
     overlay.require_environment(environment)?;
     check_text("view_id", view_id, VIEW_ID_BYTES_MAX)?;
@@ -85,6 +89,7 @@ pub(super) fn register(overlay: &mut TxnOverlay<'_>, op: &RegisterView) -> Resul
         environment: environment.clone(),
         inclusions: inclusions.clone(),
         exclusions: exclusions.clone(),
+        is_untagged_only: *is_untagged_only,
     };
     if let Some(before) = query::view(overlay.state(), view_id)? {
         if before.value != record {

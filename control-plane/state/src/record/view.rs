@@ -21,6 +21,9 @@ pub struct ViewRecord {
     /// Tags it excludes.
     #[prost(string, repeated, tag = "4")]
     pub exclusions: Vec<String>,
+    /// Whether it has only what has no tags.
+    #[prost(bool, tag = "5")]
+    pub is_untagged_only: bool,
 }
 
 /// The newest signed manifest of a view.
@@ -80,10 +83,16 @@ pub struct TagSet {
     /// The tags.
     #[prost(string, repeated, tag = "1")]
     pub tags: Vec<String>,
+    /// Tags that an edge must all include, because the plan or its API says `all`.
+    #[prost(string, repeated, tag = "2")]
+    pub required: Vec<String>,
 }
 
 impl From<Vec<String>> for TagSet {
     fn from(tags: Vec<String>) -> TagSet {
-        TagSet { tags }
+        TagSet {
+            tags,
+            required: Vec::new(),
+        }
     }
 }

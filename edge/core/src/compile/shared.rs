@@ -460,7 +460,7 @@ fn compile_platform(
     };
     for flow in &mut organization.flows {
         // Disabled rather than removed, so that indexes in rejection paths stay correct.
-        flow.enabled &= node.tags.accepts_plan(&flow.tags);
+        flow.enabled &= node.tags.accepts_flow(&flow.tags);
     }
     let ctx = FlowContext {
         environment,

@@ -31,6 +31,8 @@ pub(super) struct Plan {
     pub(super) id: Value,
     #[serde(deserialize_with = "or_default")]
     pub(super) tags: Vec<Value>,
+    #[serde(rename = "tagMatch")]
+    pub(super) tag_match: Value,
     #[serde(flatten)]
     pub(super) flows: Flows,
     #[serde(flatten)]

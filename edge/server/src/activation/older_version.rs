@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use serde_json::{Value, json};
-use tidegate_model::{ApiObject, TagSelector, api::PHASE_FIELDS};
+use tidegate_model::{ApiObject, ShardingTags, TagSelector, api::PHASE_FIELDS};
 use tidegate_policy::Protection;
 
 use super::{
@@ -64,8 +64,7 @@ pub(super) fn restrict(
 }
 
 fn is_for(plan: &Plan, edge: &TagSelector) -> bool {
-    let tags = plan.tags.iter().filter_map(Value::as_str);
-    edge.accepts_plan(&tags.map(str::to_owned).collect())
+    edge.accepts_plan(&ShardingTags::from_json(&plan.tags, Some(&plan.tag_match)))
 }
 
 /// Whether the plan `new` still admits the clients of `old`.

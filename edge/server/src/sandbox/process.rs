@@ -48,7 +48,7 @@ fn sandbox(setup: &Setup) -> anyhow::Result<Sandbox> {
     Ok(Sandbox {
         assets: Assets::read(&setup.assets)?,
         certificate: client_certificate()?,
-        // Without tags and a tenant, an edge serves all plans, flows and endpoints.
+        // With the default selector and without a tenant, an edge serves all plans, flows and endpoints.
         node: NodeInfo {
             id: "test".to_owned(),
             tags: TagSelector::default(),

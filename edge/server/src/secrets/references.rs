@@ -8,7 +8,7 @@ use std::{
 
 use serde_json::{Map, Value};
 use tidegate_edge_core::node::NodeInfo;
-use tidegate_model::{Violation, api::Api};
+use tidegate_model::{ShardingTags, Violation, api::Api};
 use tidegate_policies::secrets::{KeyField, SecretField, find_keys, find_secrets};
 
 /// What an API or a shared policy group refers to on this edge.
@@ -71,9 +71,12 @@ impl ReferenceCache {
 /// Whether this edge compiles a part of a definition. A region needs no provider for the plans and endpoints of others.
 pub(crate) fn is_used(node: &NodeInfo, list: &str, part: &Map<String, Value>) -> bool {
     match list {
-        "plans" => node
-            .tags
-            .accepts_plan(&texts(part.get("tags")).into_iter().collect()),
+        "plans" => {
+            let tags = part.get("tags").and_then(Value::as_array);
+            let tags = tags.map(Vec::as_slice).unwrap_or_default();
+            node.tags
+                .accepts_plan(&ShardingTags::from_json(tags, part.get("tagMatch")))
+        }
         "endpoints" => node.serves_tenants(&texts(part.get("tenants"))),
         "endpointGroups" => {
             let endpoints = part

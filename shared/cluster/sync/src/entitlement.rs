@@ -18,8 +18,7 @@ pub enum EntitlementError {
 /// Returns the tags of the edge's view: inclusions are intersected with `allowed`; exclusions only
 /// narrow the view, so they are retained.
 ///
-/// An empty `allowed` allows everything. An edge without inclusions requests everything and gets
-/// what is allowed.
+/// An empty `allowed` allows everything. An edge without inclusions gets what is allowed.
 ///
 /// # Errors
 /// Fails on malformed tags, or if nothing is left of the inclusions.
@@ -58,6 +57,18 @@ pub fn granted(tags: &[String], allowed: &[String]) -> Result<TagSelector, Entit
 #[must_use]
 pub fn view_id(environment: &str, selector: &TagSelector) -> String {
     format!("{environment}/{selector}")
+}
+
+/// Returns the views that an edge with the granted `tags` accepts from a relay, while it holds the view `held`.
+///
+/// An edge does not know the feature level, below which it gets everything in place of what has no tags. Once it holds the
+/// limited view, a relay cannot take it back to the other one.
+pub(crate) fn relayed_views(environment: &str, tags: TagSelector, held: Option<&str>) -> Vec<String> {
+    let own = view_id(environment, &tags);
+    if !tags.is_untagged_only() || held == Some(own.as_str()) {
+        return vec![own];
+    }
+    vec![own, view_id(environment, &tags.untagged_only(false))]
 }
 
 /// Parses the tags out of a view ID. Returns `None` if it is not a view ID.
@@ -123,6 +134,9 @@ mod tests {
             ("a,!b", "DEFAULT/a,!b", true),
             ("a,c", "DEFAULT/a", true),
             ("", "DEFAULT/a", true),
+            ("", "DEFAULT/!!untagged", true),
+            ("!b", "DEFAULT/!!untagged,!b", true),
+            ("a", "DEFAULT/!!untagged", false),
             ("a", "DEFAULT/", false),
             ("a", "DEFAULT/c", false),
             ("a,!b", "DEFAULT/a", false),
@@ -134,6 +148,22 @@ mod tests {
                 expected,
                 "{tags:?} {view:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_relay_cannot_widen_the_view_of_an_edge_without_tags() {
+        let (all, limited) = ("DEFAULT/", "DEFAULT/!!untagged");
+        for (setting, held, expected) in [
+            ("", None, &[limited, all][..]),
+            ("", Some(all), &[limited, all][..]),
+            ("", Some(limited), &[limited][..]),
+            ("*", Some(limited), &[all][..]),
+            ("a", None, &["DEFAULT/a"][..]),
+        ] {
+            let tags = TagSelector::parse_setting(&list(setting)).unwrap();
+            let found = relayed_views("DEFAULT", tags, held);
+            assert_eq!(found, expected, "{setting:?} {held:?}");
         }
     }
 

@@ -104,7 +104,21 @@ a keyless API gets a tag:
   after: {plans: [*open], tags: [public]}
   findings:
     - breaking, the API reaches edges that select the tag public.
+    - breaking, the API leaves edges without tags.
     - the API leaves edges that exclude the tag public.
+a keyless API loses its last tag:
+  before: {plans: [*open], tags: [internal]}
+  after: {plans: [*open]}
+  findings:
+    - breaking, the API leaves edges that select the tag internal.
+    - breaking, the API reaches edges without tags.
+    - the API reaches edges that exclude the tag internal.
+a keyless API needs only one of its tags:
+  before: {plans: [*open], tags: [eu, internal], tagMatch: all}
+  after: {plans: [*open], tags: [eu, internal]}
+  findings:
+    - breaking, the API reaches edges that lack the tag eu.
+    - breaking, the API reaches edges that lack the tag internal.
 a second path is not in a filter:
   before: {flows: &byPath [{request: [{policy: resource-filtering, configuration: {blacklist: [{pattern: "/orders/admin/**"}]}}]}]}
   after: {flows: *byPath, listeners: [{type: http, paths: [{path: /orders}, {path: /v2}], entrypoints: [{type: http-proxy}]}]}

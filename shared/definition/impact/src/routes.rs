@@ -1,11 +1,11 @@
 //! Compares where an API is served: its hosts, paths, servers and sharding tags.
 
-use std::{collections::BTreeSet, slice};
+use std::slice;
 
 use tidegate_model::{
     Api,
     api::{Listener, ListenerKind, Step},
-    tags::fold,
+    tags::{ShardingTags, fold},
     validate::without_port,
 };
 use tidegate_policies::controls_access;
@@ -119,12 +119,31 @@ fn compare_tags(before: &Api, after: &Api, is_keyless: bool) -> Vec<Finding> {
             Finding::new(AccessOpens, Subject::Api, &clause).breaking(is_keyless && !is_removed),
         );
     }
+    let mut report = |edges: &str, is_left: bool| {
+        let (kind, verb) = if is_left {
+            (RouteVanishes, "leaves")
+        } else {
+            (AccessOpens, "reaches")
+        };
+        let clause = format!("the API {verb} edges {edges}");
+        found.push(Finding::new(kind, Subject::Api, &clause).breaking(is_left || is_keyless));
+    };
+    if old.is_empty() != new.is_empty() {
+        report("without tags", old.is_empty());
+    }
+    for tag in old.required().symmetric_difference(new.required()) {
+        let edges = format!("that lack the tag {tag}");
+        report(&edges, new.required().contains(tag));
+    }
     found
 }
 
 /// Returns sharding tags as edges compare them.
-pub(crate) fn folded(tags: &BTreeSet<String>) -> BTreeSet<String> {
-    tags.iter().map(|tag| fold(tag)).collect()
+pub(crate) fn folded(tags: &ShardingTags) -> ShardingTags {
+    ShardingTags::new(
+        tags.iter().map(|tag| fold(tag)),
+        tags.required().iter().map(|tag| fold(tag)),
+    )
 }
 
 fn routes(api: &Api) -> Vec<Route<'_>> {

@@ -8,6 +8,7 @@ use crate::{deployed_part::is_served, read::field_path};
 /// Fields whose change requires a deployment, besides `plans`.
 const DEPLOYED_FIELDS: &[&str] = &[
     "tags",
+    "tagMatch",
     "listeners",
     "endpointGroups",
     "analytics",
@@ -31,9 +32,11 @@ const DEPLOYED_PLAN_FIELDS: &[&str] = &[
     "status",
     "deprecation",
     "paths",
+    "exceptPaths",
     "selectionRule",
     "onExpressionError",
     "tags",
+    "tagMatch",
     "flows",
     "definitionVersion",
 ];
@@ -214,6 +217,7 @@ mod tests {
         assert!(!changed("/plans/0/description", json!("y")));
         assert!(!changed("labels", json!(["l"])));
         assert!(changed("tags", json!(["t"])));
+        assert!(changed("tagMatch", json!("all")));
         assert!(changed("/plans/0/status", json!("closed")));
         assert!(changed("/plans/0/flows", json!([{"name": "f"}])));
     }

@@ -49,6 +49,7 @@ mod schedule;
 pub mod schema;
 mod secret;
 mod secret_name;
+mod sharding_tags;
 pub mod short_forms;
 mod slug;
 mod spelling;
@@ -91,7 +92,7 @@ pub use slug::{path_slug, slug};
 pub use spelling::nearest;
 pub use status_range::StatusRange;
 pub use switch_times::{ProducerTags, SwitchTimes};
-pub use tags::{TagError, TagSelector};
+pub use tags::{ShardingTags, TagError, TagSelector};
 pub use tidegate_id::{
     ApiId, ApplicationId, EdgeId, EnvironmentId, ID_CHARACTERS_MAX, IdError, KeyId, PlanId,
     SubscriptionId, UserId,

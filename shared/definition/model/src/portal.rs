@@ -148,7 +148,9 @@ impl Gateway {
         if ADDRESSES.iter().all(|name| at.field(name).is_none()) {
             at.missing("url", "at least one of url, kafka and kafkaPlain");
         }
-        let tags = TagSelector::parse(&at.texts("tags", limits::TAGS, limits::NAME));
+        let written = at.texts("tags", limits::TAGS, limits::NAME);
+        // A stored portal can have `*` beside other tags, and must stay readable.
+        let tags = TagSelector::parse_setting(&written).or_else(|_| TagSelector::parse(&written));
         if let (Err(error), Some(field)) = (&tags, at.field("tags")) {
             field.fail(format!("the tags of edges: {error}"));
         }
@@ -296,7 +298,7 @@ object! {
     }
 
     gateway {
-        /// The sharding tags of these edges.
+        /// The sharding tags of these edges, as in their `--tags`. Without any they serve only untagged APIs, and with `*` all.
         tags: TEXTS,
         /// The base URL for HTTP clients.
         url: Text,

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, pin::pin, sync::Arc, time::Duration};
 use tidegate_control_admin_core::{
     AdminError, Call, Store,
     asset_kinds::stored_kind,
-    entitlement::{Entitlement, is_revoked},
+    entitlement::{Entitlement, is_revoked, written_tags},
     lookup,
 };
 use tidegate_control_distribution::{
@@ -251,7 +251,7 @@ fn edge_relation(
     let connected = edge.connected;
     if !target.entitlement.includes(edge) {
         let is_candidate = connected && edge.environment == target.environment;
-        return is_candidate.then(|| EdgeRelation::Excluded(edge.tags.join(",")));
+        return is_candidate.then(|| EdgeRelation::Excluded(written_tags(edge).join(",")));
     }
     let mut edge_progress = edge_progress(target, edge, rejections);
     let unseen_for = Duration::from_millis(now_ms.saturating_sub(edge.last_seen_ms));
@@ -276,13 +276,16 @@ fn progress(target: &Target, relations: Vec<EdgeRelation>) -> DeploymentProgress
     }
     edges.sort_by(|a, b| a.edge_id.cmp(&b.edge_id));
     let is_settled = |edge: &EdgeProgress| edge.absent || edge.phase() != Phase::Pending;
-    let plan_tags: BTreeSet<_> = target.entitlement.plan_tags.iter().flatten().collect();
+    let plans = target.entitlement.plan_tags.iter();
+    let plan_tags: BTreeSet<_> = plans.clone().flat_map(|plan| plan.iter()).collect();
+    let required: BTreeSet<_> = plans.flat_map(|plan| plan.required().iter()).collect();
     DeploymentProgress {
         settled: edges.iter().all(is_settled) && !target.record.is_candidate,
         rolling_out: target.record.is_candidate,
         edges,
         tags: target.entitlement.tags.iter().cloned().collect(),
         plan_tags: plan_tags.into_iter().cloned().collect(),
+        required_tags: required.into_iter().cloned().collect(),
         other_edge_tags: other_edge_tags.into_iter().collect(),
         stopped: target.is_stopped,
     }

@@ -148,7 +148,7 @@ fn of_object<'a>(
 
 /// Returns whether a version with these tags reaches no edge that the live one does not.
 fn is_within((tags, plan_tags): (&[String], &[TagSet]), live: &LiveRecord) -> bool {
-    let is_unconfined = live.plan_tags.iter().any(|plan| plan.tags.is_empty());
+    let is_unconfined = live.plan_tags.contains(&TagSet::default());
     tags == live.tags
         && (is_unconfined || plan_tags.iter().all(|plan| live.plan_tags.contains(plan)))
 }

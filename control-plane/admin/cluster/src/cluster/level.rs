@@ -1,11 +1,11 @@
 //! Raises the feature level once every member and every connected edge is upgraded.
 
 use tidegate_control_admin_core::{AdminError, Call, PreparedWrite, WriteCall};
-use tidegate_model::{ErrorCode, release};
+use tidegate_model::{ErrorCode, release, tags::UNTAGGED_ONLY_SINCE};
 use tidegate_proto::{admin::v1::RaiseFeatureLevelResponse, raft::v1::PeerEdge};
 use tidegate_state::{EnvironmentId, ResourceKind, op::SetFeatureLevel, query};
 
-use super::{doctor::names, service::ClusterService};
+use super::{doctor::names, level_tags::check_untagged_edges, service::ClusterService};
 
 impl ClusterService {
     /// Raises the level to the lowest of all members. Fails if a member is unreachable: it might
@@ -51,6 +51,12 @@ impl ClusterService {
             ));
         }
         check_edges(edges.iter().map(|(_, edge)| edge), after)?;
+        if (before + 1..=after).contains(&UNTAGGED_ONLY_SINCE) {
+            let edges: Vec<PeerEdge> = edges.into_iter().map(|(_, edge)| edge).collect();
+            self.store
+                .read(call, move |state| check_untagged_edges(state, &edges))
+                .await?;
+        }
         let call = &WriteCall::new(call.clone(), "RaiseFeatureLevel", "", &after.to_be_bytes())?;
         let prepare = move |state: &dyn tidegate_state::StateReader| {
             let mut write = PreparedWrite::default();

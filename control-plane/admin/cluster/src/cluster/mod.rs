@@ -20,6 +20,7 @@ mod doctor_shedding;
 mod doctor_steps;
 mod exclusions;
 mod level;
+mod level_tags;
 mod lost_nodes;
 mod members;
 mod rotation;

@@ -7,7 +7,7 @@ use tidegate_control_admin_apis::{
 };
 use tidegate_control_admin_core::{AdminError, lookup, resource::DeploymentAnnotation};
 use tidegate_model::{
-    ErrorCode,
+    ErrorCode, ShardingTags,
     api::{Api, Listener},
     deployed_part::deployed_part,
 };
@@ -24,7 +24,7 @@ pub(crate) struct DebugDraft {
     pub(crate) object: Bytes,
     pub(crate) tags: Vec<String>,
     /// Tags of each plan.
-    pub(crate) plan_tags: Vec<Vec<String>>,
+    pub(crate) plan_tags: Vec<ShardingTags>,
 }
 
 impl DebugDraft {
@@ -68,7 +68,11 @@ impl DebugDraft {
             object: isolation::with_owner_group(deploy.object, owner)?,
             groups: deploy.groups,
             tags: deploy.tags,
-            plan_tags: deploy.plan_tags.into_iter().map(|set| set.tags).collect(),
+            plan_tags: deploy
+                .plan_tags
+                .into_iter()
+                .map(|plan| ShardingTags::new(plan.tags, plan.required))
+                .collect(),
         })
     }
 }

@@ -1,6 +1,6 @@
 //! The `DebugService` handlers: select an edge and send it a signed debug request.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -9,7 +9,8 @@ use tidegate_control_admin_core::{AdminError, Call, Store, audit_actions, enviro
 use tidegate_control_credentials::keys::SigningKeys;
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
 use tidegate_model::{
-    ErrorCode, Kind, Violation, audit_event::AuditEvent, kind::Verb, tags::TagSelector,
+    ErrorCode, Kind, Violation, audit_event::AuditEvent, kind::Verb,
+    tags::{ShardingTags, TagSelector},
 };
 use tidegate_proto::{
     admin::v1::{DebugApiRequest, DebugApiResponse, debug_service_server},
@@ -216,13 +217,11 @@ fn candidates(
     environment: &EnvironmentId,
     edge_name: &str,
 ) -> Result<Vec<(u64, String)>, AdminError> {
-    let set = |tags: &[String]| tags.iter().cloned().collect::<BTreeSet<_>>();
-    let tags = set(&draft.tags);
-    let plan_tags: Vec<_> = draft.plan_tags.iter().map(|tags| set(tags)).collect();
+    let tags: ShardingTags = draft.tags.iter().cloned().collect();
     let is_entitled = |edge: &PeerEdge| {
         edge.environment == *environment
             && TagSelector::parse(&edge.tags)
-                .is_ok_and(|selector| selector.entitles(&tags, &plan_tags))
+                .is_ok_and(|selector| selector.entitles(&tags, &draft.plan_tags))
     };
     if edge_name.is_empty() {
         let eligible = edges.into_iter();
@@ -301,7 +300,7 @@ mod tests {
             api_id: "a".into(),
             object: Bytes::new(),
             tags: vec!["eu".to_owned()],
-            plan_tags: vec![Vec::new()],
+            plan_tags: vec![ShardingTags::default()],
         };
         let edges = || {
             vec![

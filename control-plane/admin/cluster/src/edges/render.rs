@@ -1,6 +1,6 @@
 //! Converts edges to API messages, combining stream state with replicated state.
 
-use tidegate_control_admin_core::{AdminError, entitlement::is_revoked, lookup};
+use tidegate_control_admin_core::{AdminError, entitlement::{is_revoked, written_tags}, lookup};
 use tidegate_control_distribution::edges::{is_duplicate, listed_rejections};
 use tidegate_model::AssetKind;
 use tidegate_proto::{
@@ -34,6 +34,7 @@ pub(super) fn edge(
     edge: PeerEdge,
 ) -> Result<Edge, AdminError> {
     let edge_state = state_of(state, &edge)?;
+    let tags = written_tags(&edge);
     let mut published = edge.published_revision;
     if !edge.connected {
         // An entry is only kept up to date while the edge's stream is open.
@@ -55,7 +56,7 @@ pub(super) fn edge(
         refusals: rejections,
         id: edge.edge_id,
         region: edge.region,
-        tags: edge.tags,
+        tags,
         version: edge.version,
         connected: edge.connected,
         state: edge_state.into(),

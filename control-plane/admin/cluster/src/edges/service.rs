@@ -20,6 +20,7 @@ use tidegate_control_distribution::{
 };
 use tidegate_control_rights::{Principal, Target};
 use tidegate_model::access::{Action, Permission};
+use tidegate_model::tags::UNTAGGED_ONLY;
 use tidegate_proto::{
     admin::v1::{
         Edge, EdgeKafkaSessions, GetEdgeRequest, ListEdgesRequest, ListEdgesResponse,
@@ -245,7 +246,7 @@ impl edge_service_server::EdgeService for EdgeService {
             .iter()
             .filter(|(_, edge)| edge.environment == environment)
         {
-            for tag in &edge.tags {
+            for tag in edge.tags.iter().filter(|tag| *tag != UNTAGGED_ONLY) {
                 let tag = tag.trim_start_matches('!');
                 entry(&mut uses, tag).edges += 1;
             }

@@ -1,7 +1,5 @@
 //! Where and how clients reach an API.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, lookup};
 use tidegate_control_admin_gateways::{ApiRoutes, RouteAddress};
@@ -9,7 +7,7 @@ use tidegate_model::{
     Api,
     api::{Listener, Plan, PlanMode, PlanPaths, PlanSecurity, SecurityKind},
     portal::{Gateway, HttpAddress},
-    tags::fold,
+    tags::{ShardingTags, fold},
 };
 use tidegate_policies::StatedBudget;
 use tidegate_proto::{
@@ -102,7 +100,7 @@ impl<'a> Served<'a> {
     }
 
     fn gateway_of(&self, route: &RouteAddress) -> Option<&Gateway> {
-        let tags = BTreeSet::from([route.tag.clone()]);
+        let tags = ShardingTags::from_iter([route.tag.clone()]);
         let mut gateways = self.gateways.iter().copied();
         gateways.find(|gateway| gateway.url.is_some() && gateway.tags.accepts(&tags))
     }

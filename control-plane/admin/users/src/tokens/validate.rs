@@ -2,7 +2,7 @@
 
 use tidegate_control_admin_core::{AdminError, PreparedWrite, bounded_name};
 use tidegate_control_credentials::Role;
-use tidegate_model::{ErrorCode, tags::is_tag};
+use tidegate_model::{ErrorCode, tags::{WILDCARD, is_tag}};
 use tidegate_proto::admin::v1::{CreateTokenRequest, Role as WireRole};
 use tidegate_state::{EnvironmentId, Resource, ResourceKind, StateReader, TokenRecord, query};
 use tidegate_telemetry::clock::now_ms;
@@ -53,6 +53,12 @@ pub(super) fn check(request: &CreateTokenRequest) -> Result<Role, AdminError> {
     }
     if request.tags.len() > TAGS_MAX || !request.tags.iter().all(|tag| is_tag(tag)) {
         return Err(AdminError::field("tags", "at most 64 sharding tags"));
+    }
+    if request.tags.iter().any(|tag| tag.trim() == WILDCARD) {
+        return Err(AdminError::field(
+            "tags",
+            "tags without '*': a token without tags lets an edge claim any",
+        ));
     }
     bounded_name("region", &request.region, 0, REGION_CHARS_MAX)?;
     if role != Role::Edge && !request.region.is_empty() {

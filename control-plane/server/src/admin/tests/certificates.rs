@@ -327,6 +327,7 @@ fn a_tag_that_edges_of_the_api_exclude_gets_a_warning() {
         view_id: format!("{ENV}/!internal"),
         inclusions: Vec::new(),
         exclusions: vec!["internal".into()],
+        is_untagged_only: false,
     };
     write.ops.push(view.into());
     cluster.commit(ADMIN, write).unwrap();

@@ -24,8 +24,10 @@ pub struct EdgeInfo {
     pub region: String,
     /// Environment ID.
     pub environment: String,
-    /// Sharding tags as configured.
+    /// Sharding tags that it includes and excludes. Without inclusions they select everything.
     pub tags: Vec<String>,
+    /// Whether it wants only what has no tags, unless its token has some.
+    pub untagged_only: bool,
     /// Addresses for display.
     pub addresses: Vec<(String, String)>,
     /// Whether it accepts `X-Forwarded-For` from any client.

@@ -19,8 +19,8 @@ pub(super) enum Link {
     Down,
     Greeting {
         since_ms: u64,
-        /// The only view accepted on this stream; `None` if the node decides.
-        view_id: Option<String>,
+        /// The only views accepted on this stream; `None` if the node decides.
+        view_ids: Option<Vec<String>>,
     },
     Up(Box<StreamState>),
 }

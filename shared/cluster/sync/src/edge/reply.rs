@@ -30,6 +30,7 @@ pub(super) fn hello(info: &EdgeInfo, held: Option<&VerifiedView>, keyset_version
         region: info.region.clone(),
         environment: info.environment.clone(),
         tags: info.tags.clone(),
+        untagged_only: info.untagged_only,
         feature_level: PROTOCOL_VERSION,
         held: held.map(|manifest| position_to_wire(&manifest.position())),
         held_view_id: held

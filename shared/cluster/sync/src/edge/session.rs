@@ -19,7 +19,7 @@ use super::{
     walk::{DiffStep, Walking},
 };
 use crate::{
-    entitlement::{granted, grants_view, view_id},
+    entitlement::{granted, grants_view, relayed_views},
     limits::{PROTOCOL_VERSION, SOURCES_MAX, VIEW_BYTES_MAX, VIEW_OBJECTS_MAX, shorten},
     timers::HeartbeatTimer,
     wire::{keyset_from_wire, manifest_from_wire, position_from_wire},
@@ -117,10 +117,7 @@ impl EdgeSession {
                 Ok(())
             }
             Input::Relayed { allowed } => {
-                let tags = granted(&self.info.tags, &allowed);
-                let view_id = tags.map(|tags| view_id(&self.info.environment, &tags));
-                // An empty view ID matches nothing; a node would reject this edge too.
-                self.send_hello(Some(view_id.unwrap_or_default()), now_ms, &mut effects);
+                self.send_hello(Some(self.relayed_views(&allowed)), now_ms, &mut effects);
                 Ok(())
             }
             Input::Disconnected => {
@@ -173,10 +170,25 @@ impl EdgeSession {
         effects
     }
 
-    fn send_hello(&mut self, view_id: Option<String>, now_ms: u64, effects: &mut Vec<Effect>) {
+    /// Returns the views that a relay may send. There are none if a node would reject this edge too.
+    fn relayed_views(&self, allowed: &[String]) -> Vec<String> {
+        let Ok(tags) = granted(&self.info.tags, allowed) else {
+            return Vec::new();
+        };
+        let tags = tags.untagged_only(self.info.untagged_only);
+        let held = self.held.as_deref().map(|held| &*held.manifest().view_id);
+        relayed_views(&self.info.environment, tags, held)
+    }
+
+    fn send_hello(
+        &mut self,
+        view_ids: Option<Vec<String>>,
+        now_ms: u64,
+        effects: &mut Vec<Effect>,
+    ) {
         self.link = Link::Greeting {
             since_ms: now_ms,
-            view_id,
+            view_ids,
         };
         effects.push(send(edge_message::Kind::Hello(hello(
             &self.info,
@@ -260,9 +272,9 @@ impl EdgeSession {
         let info = &self.info;
         let is_requested = match &self.link {
             Link::Greeting {
-                view_id: Some(view_id),
+                view_ids: Some(view_ids),
                 ..
-            } => accept.view_id == *view_id,
+            } => view_ids.contains(&accept.view_id),
             _ => grants_view(&info.environment, &info.tags, &accept.view_id),
         };
         if !is_requested {

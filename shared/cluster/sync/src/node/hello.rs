@@ -1,6 +1,6 @@
 //! Validation of an edge's `Hello`.
 
-use tidegate_model::release;
+use tidegate_model::{release, tags::UNTAGGED_ONLY};
 use tidegate_proto::sync::v1::{Hello, UnsafeSetting};
 use tidegate_view::{Hash, Position};
 
@@ -26,6 +26,8 @@ pub struct ValidHello {
     pub environment: String,
     /// Sharding tags that the edge requests.
     pub tags: Vec<String>,
+    /// Whether the edge wants only what has no tags, unless it is granted some.
+    pub untagged_only: bool,
     /// The edge's current position.
     pub held: Option<Position>,
     /// View of `held`.
@@ -149,6 +151,7 @@ pub fn check_hello(hello: Hello) -> Result<ValidHello, HelloError> {
         region: hello.region,
         environment,
         tags: hello.tags,
+        untagged_only: hello.untagged_only,
         held,
         held_view_id: shorten(&hello.held_view_id),
         keyset_version: hello.keyset_version,
@@ -184,7 +187,7 @@ fn check_bounds(hello: &Hello) -> Result<(), HelloError> {
         && hello
             .tags
             .iter()
-            .all(|tag| tag.chars().count() <= FIELD_CHARS_MAX);
+            .all(|tag| tag.chars().count() <= FIELD_CHARS_MAX && tag.trim() != UNTAGGED_ONLY);
     if !tags_fit {
         return Err(malformed("tags"));
     }

@@ -96,7 +96,9 @@ fn losses(old: &ServedPlan<'_>, new: &ServedPlan<'_>, after: &ServedPlans<'_>) -
         ));
     }
     if !new.covers_edges(old) {
-        found.push(if has_more_tags(new, old) {
+        found.push(if !new.tags.required().is_subset(old.tags.required()) {
+            loss("leaves edges that lack one of its tags")
+        } else if has_more_tags(new, old) {
             loss("leaves edges that exclude its new tags").breaking(false)
         } else {
             loss("leaves edges that select none of its tags")
@@ -141,7 +143,7 @@ fn gains(old: &ServedPlan<'_>, new: &ServedPlan<'_>) -> Vec<Finding> {
 }
 
 fn has_more_tags(plan: &ServedPlan<'_>, other: &ServedPlan<'_>) -> bool {
-    !other.tags.is_empty() && plan.tags.is_superset(&other.tags)
+    !other.tags.is_empty() && plan.tags.is_superset(&other.tags) && plan.tags.required().is_empty()
 }
 
 fn security(plan: &ServedPlan<'_>) -> &'static str {

@@ -1,7 +1,6 @@
 //! The plans that edges serve, reduced to what selects them.
 
-use std::collections::BTreeSet;
-
+use tidegate_model::ShardingTags;
 use tidegate_model::api::{Plan, PlanMode, PlanPaths, SecurityKind};
 use tidegate_policies::find_security;
 
@@ -22,7 +21,7 @@ pub(crate) struct ServedPlan<'a> {
     pub(super) settings: Settings,
     /// The hash of its selection rule.
     pub(super) rule: Option<u64>,
-    pub(super) tags: BTreeSet<String>,
+    pub(super) tags: ShardingTags,
     /// Whether every edge of the API serves it.
     is_everywhere: bool,
     /// Whether it is keyless, and an earlier plan takes all its requests.
@@ -158,7 +157,8 @@ impl ServedPlan<'_> {
     }
 
     pub(super) fn covers_edges(&self, other: &ServedPlan<'_>) -> bool {
-        self.is_everywhere || self.tags == other.tags
+        self.is_everywhere
+            || (*self.tags == *other.tags && self.tags.required().is_subset(other.tags.required()))
     }
 
     /// Returns a finding whose sentence starts with the plan.

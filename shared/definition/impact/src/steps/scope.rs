@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use tidegate_model::ShardingTags;
 use tidegate_model::api::{ApiKind, Flow, OnExpressionError, PathOperator, Selector};
 
 use crate::{change::Running, settings::text_hash};
@@ -20,7 +21,7 @@ pub(super) struct Scope {
     entrypoints: BTreeSet<String>,
     pub(super) conditions: Conditions,
     /// Sharding tags, which only the organisation's flows obey.
-    pub(super) tags: BTreeSet<String>,
+    pub(super) tags: ShardingTags,
 }
 
 /// The hashes of expressions that must all hold, each with whether an error in it fails the request.

@@ -1,7 +1,5 @@
 //! An API and how it is read from its canonical document.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 
 use super::fields::api;
@@ -20,6 +18,7 @@ use super::{
 use crate::{
     ApiId, limits,
     read::{JsonCursor, Label, ViolationCollector},
+    tags::{ShardingTags, TagMatch},
     violation::Violation,
 };
 
@@ -39,7 +38,7 @@ pub struct Api {
     /// The API type.
     pub kind: ApiKind,
     /// Sharding tags.
-    pub tags: BTreeSet<String>,
+    pub tags: ShardingTags,
     /// Values that expressions can read.
     pub properties: Vec<Property>,
     /// Named resources used by policies.
@@ -185,10 +184,10 @@ impl Api {
             name: at.resource_name(at.required_text(&api::name, limits::NAME)),
             version: at.text(&api::apiVersion, limits::NAME).unwrap_or_default(),
             kind,
-            tags: at
-                .texts(&api::tags, limits::TAGS, limits::NAME)
-                .into_iter()
-                .collect(),
+            tags: ShardingTags::matching(
+                at.texts(&api::tags, limits::TAGS, limits::NAME),
+                at.label(&api::tagMatch, TagMatch::Any),
+            ),
             properties: read_each(at, &api::properties, limits::PROPERTIES, Property::read),
             resources: read_each(at, &api::resources, limits::RESOURCES, Resource::read),
             listeners: read_each(at, &api::listeners, limits::LISTENERS, Listener::read),

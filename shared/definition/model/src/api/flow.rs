@@ -1,7 +1,5 @@
 //! Flows: which policies run, when, and in what order.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 
 use super::{
@@ -11,6 +9,7 @@ use super::{
 use crate::{
     limits,
     read::{JsonCursor, ViolationCollector},
+    tags::{ShardingTags, TagMatch},
     violation::Violation,
 };
 
@@ -44,7 +43,7 @@ pub struct Flow {
     /// Run on every native request.
     pub interact: Vec<Step>,
     /// Informational only.
-    pub tags: BTreeSet<String>,
+    pub tags: ShardingTags,
 }
 
 /// One use of a policy.
@@ -114,10 +113,10 @@ impl Flow {
             entrypoint_connect_violations: tolerated.finish(()).err().unwrap_or_default(),
             connect: steps(&flow::connect),
             interact: steps(&flow::interact),
-            tags: at
-                .texts(&flow::tags, limits::TAGS, limits::NAME)
-                .into_iter()
-                .collect(),
+            tags: ShardingTags::matching(
+                at.texts(&flow::tags, limits::TAGS, limits::NAME),
+                at.label(&flow::tagMatch, TagMatch::Any),
+            ),
         })
     }
 

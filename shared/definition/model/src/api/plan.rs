@@ -1,7 +1,5 @@
 //! Plans: the access and security rules under which applications use an API.
 
-use std::collections::BTreeSet;
-
 use serde_json::Value;
 
 use super::deprecation::Deprecation;
@@ -12,6 +10,7 @@ use super::selector::OnExpressionError;
 use crate::{
     PlanId, limits,
     read::{JsonCursor, Label, is_same_label},
+    tags::{ShardingTags, TagMatch},
 };
 
 /// A plan of an API.
@@ -42,7 +41,7 @@ pub struct Plan {
     /// What happens if that rule fails to evaluate.
     pub on_expression_error: OnExpressionError,
     /// Sharding tags.
-    pub tags: BTreeSet<String>,
+    pub tags: ShardingTags,
     /// Flows of its clients, before those of the API.
     pub flows: Vec<Flow>,
 }
@@ -206,10 +205,10 @@ impl Plan {
             selection_rule: at
                 .text(&plan::selectionRule, limits::LONG_TEXT)
                 .filter(|rule| !rule.trim().is_empty()),
-            tags: at
-                .texts(&plan::tags, limits::TAGS, limits::NAME)
-                .into_iter()
-                .collect(),
+            tags: ShardingTags::matching(
+                at.texts(&plan::tags, limits::TAGS, limits::NAME),
+                at.label(&plan::tagMatch, TagMatch::Any),
+            ),
             flows: at
                 .list(&plan::flows, limits::FLOWS)
                 .iter()

@@ -1,7 +1,10 @@
 //! The fields of the manifest.
 
 use super::TsigAlgorithm;
-use crate::schema::{Shape::Text, TEXTS, choice, flag, integer, object};
+use crate::{
+    schema::{Shape::Text, TEXTS, choice, flag, integer, object},
+    tags::TagMatch,
+};
 
 object! {
     certificate {
@@ -11,6 +14,8 @@ object! {
         /// Sharding tags, which select the edges that get the key, as the tags of an API do. With `api`, the default is
         /// the tags that this API has when the certificate is stored.
         tags: TEXTS,
+        /// Whether an edge needs `any` or `all` of several `tags`. In `tidegate/v2`, write `tags: {any: [eu, us]}` or `tags: {all: [internal, eu]}`.
+        tagMatch: choice::<TagMatch>().since(9),
         /// The ID or name of the API whose editors manage the certificate. By default it belongs to the environment.
         api: Text,
         /// The chain in PEM, starting with the server's certificate; or `secret://provider/path:key`, which each edge reads.

@@ -9,7 +9,7 @@ use crate::{
     document::PlainKind,
     limits,
     read::{JsonCursor, ViolationCollector},
-    tags::is_tag,
+    tags::{ShardingTags, TagMatch, is_tag},
 };
 
 /// The size of a chain or a key.
@@ -34,6 +34,8 @@ pub struct Certificate {
     pub hosts: Vec<String>,
     /// Sharding tags.
     pub tags: Vec<String>,
+    /// How many of them an edge needs.
+    pub tag_match: TagMatch,
     /// The API that it belongs to: ID or name, and the ID once it is stored.
     pub api: Option<ApiId>,
     /// Where its chain and key come from.
@@ -70,6 +72,12 @@ impl Certificate {
         let collector = ViolationCollector::default();
         let certificate = Self::read_at(&JsonCursor::root(document, &collector));
         collector.finish(certificate)?.ok_or_else(Vec::new)
+    }
+
+    /// Returns what selects the edges that get it.
+    #[must_use]
+    pub fn sharding_tags(&self) -> ShardingTags {
+        ShardingTags::matching(self.tags.iter().cloned(), self.tag_match)
     }
 
     /// Returns its ACME settings, if it is ordered.
@@ -113,6 +121,7 @@ impl Certificate {
         Some(Self {
             hosts,
             tags,
+            tag_match: at.label(&certificate::tagMatch, TagMatch::Any),
             api: api.map(ApiId::unchecked),
             source,
         })

@@ -141,7 +141,7 @@ codes! {
             => "Renew or revoke it at its authority, and store the new one.",
         RevocationFailed = "REVOCATION_FAILED": "The certificate authority has not confirmed a revocation."
             => "Correct the cause in the message, and revoke the certificate again.",
-        FormatUnsupported = "NO_SUCH_SPELLING": "The kind of resource cannot be exported in this format."
+        FormatUnsupported = "NO_SUCH_SPELLING": "The resource cannot be exported in this format."
             => "Choose another format.",
         NotHttp = "NOT_HTTP": "An API without an HTTP listener cannot be exported as OpenAPI."
             => "Choose another format.",
@@ -320,8 +320,8 @@ codes! {
             => "Replace that member, or change its address as the message describes.",
         MemberUnreachable = "MEMBER_UNREACHABLE": "A member is unreachable, so its release is unknown."
             => "Restart or remove that member.",
-        EdgesOutdated = "EDGES_OUTDATED": "Connected edges run a release without the new feature level."
-            => "Upgrade or stop the edges that the message names.",
+        EdgesOutdated = "EDGES_OUTDATED": "Edges run a release without the new feature level, or would lose tagged APIs with it."
+            => "Upgrade or stop the edges that the message names, or give them the `--tags` that it suggests.",
         MembersUnchanged = "MEMBERS_UNCHANGED": "The membership change was rejected."
             => "Remove the cause that the message names.",
         MembersUnknown = "MEMBERS_UNKNOWN": "The outcome of the membership change is unknown."

@@ -15,6 +15,7 @@ use crate::{
         Shape::{Any, Integer, List, Map, Plugin, Scalar, Text, Words},
         TEXTS, choice, flag, integer, object, one_of, texts,
     },
+    tags::TagMatch,
 };
 
 pub(crate) const DAY_MS: i64 = 86_400_000;
@@ -67,6 +68,8 @@ object! {
         analytics: analytics::SHAPE,
         /// Sharding tags, which select the edges that serve the API.
         tags: TEXTS,
+        /// Whether an edge needs `any` or `all` of several `tags`. In `tidegate/v2`, write `tags: {any: [eu, us]}` or `tags: {all: [internal, eu]}`.
+        tagMatch: choice::<TagMatch>().since(9),
         /// Words by which users find the API.
         labels: TEXTS,
         /// The keys of the categories that list the API.
@@ -128,6 +131,8 @@ object! {
         flows: List(&flow::SHAPE).applies(&[NOT_IN_TCP]),
         /// Sharding tags, which select the edges that serve the plan.
         tags: TEXTS,
+        /// Whether an edge needs `any` or `all` of several `tags`. In `tidegate/v2`, write `tags: {any: [eu, us]}` or `tags: {all: [internal, eu]}`.
+        tagMatch: choice::<TagMatch>().since(9),
         /// The position of the plan in the portal.
         order: Integer(0, 2_147_483_647),
         /// Short statements about the plan, for the portal.
