@@ -149,7 +149,7 @@ function Gateways(): ReactNode {
             <TagsField
               path={[...path, "tags"]}
               label="Sharding tags"
-              description="As on its edges; none for all APIs."
+              description="As on its edges: none for untagged APIs, * for all."
             />
             <TextField path={[...path, "apiKeyHeader"]} label="Header of API keys" placeholder="X-Gravitee-Api-Key" />
             <TextField

@@ -4,6 +4,7 @@ import { useEditor } from "@/editor/context";
 import { getIn } from "@/editor/json";
 import { Disclosure, Settings } from "@/screens/api/design/Settings";
 import { settingsOf } from "@/screens/api/design/setting";
+import { TagMatchField } from "@/screens/api/design/TagMatchField";
 import { UploadButton } from "@/ui/UploadButton";
 
 const [own, acme, dns] = [settingsOf("certificate"), settingsOf("acme"), settingsOf("acme_dns")];
@@ -47,6 +48,7 @@ export function CertificateFields(): ReactNode {
   return (
     <>
       <Settings path={[]} settings={SCOPE} />
+      <TagMatchField path={[]} />
       <NativeSelect
         label="Source"
         data={SOURCES}

@@ -9,6 +9,7 @@ import { ChoicesField } from "@/editor/schema/inputs";
 import { MapField } from "@/editor/schema/MapField";
 import { FlowLimit, withCounterKey } from "../api/design/LimitFields";
 import { typeOf } from "../api/design/listeners";
+import { TagMatchField } from "../api/design/TagMatchField";
 import { FlowBackend } from "./FlowBackend";
 import { selectorIndex } from "./flows";
 import { Panel } from "./Panel";
@@ -129,9 +130,10 @@ function FlowFields({ path, apiType, hasTags }: Omit<Props, "onClose">): ReactNo
         <TagsField
           path={[...path, "tags"]}
           label="Sharding tags"
-          description="Limits the flow to edges with one of these tags."
+          description="Limits the flow to edges with these tags. Edges without tags run it too."
         />
       )}
+      {hasTags && <TagMatchField path={path} />}
       <SwitchField path={[...path, "enabled"]} label="Flow enabled" byDefault />
     </EditorContext>
   );

@@ -60,7 +60,7 @@ function EdgeStatus({ phase, absent }: EdgeProgress): ReactNode {
   return phase === Phase.ACTIVE ? <Status tone="ok">Active</Status> : <Status tone="pending">Activating</Status>;
 }
 
-function NoEdges({ tags, planTags, otherEdgeTags }: DeploymentProgress): ReactNode {
+function NoEdges({ tags, planTags, requiredTags, otherEdgeTags }: DeploymentProgress): ReactNode {
   return (
     <Alert color="yellow" title="No edge serves this deployment">
       {otherEdgeTags.length === 0 ? (
@@ -68,6 +68,7 @@ function NoEdges({ tags, planTags, otherEdgeTags }: DeploymentProgress): ReactNo
       ) : (
         <Stack gap="xs">
           The sharding tags match none of the connected edges. Change the tags, or start an edge that has them.
+          {requiredTags.length > 0 && ` An edge needs all of ${requiredTags.join(", ")}.`}
           <Details
             items={[
               ["API", <Tags key="api" tags={tags} />],

@@ -20,6 +20,7 @@ import { Deprecation } from "../design/Deprecation";
 import { PlanLimit } from "../design/LimitFields";
 import { QUOTA, RATE_LIMIT } from "../design/limits";
 import { hasHttpRequests } from "../design/listeners";
+import { TagMatchField } from "../design/TagMatchField";
 import { usePlanActions } from "./actions";
 import { Approval, ExceptedPaths, PlanPaths } from "./PlanFields";
 import { PlanStatus, securityName, securityOf } from "./states";
@@ -99,6 +100,7 @@ export function Component(): ReactNode {
             description="Limits the plan to edges with these tags."
             suggestions={api.tags}
           />
+          <TagMatchField path={at()} />
           {security && rights.may("GATEWAY_DEFINITION", "R") && (
             <Conditional key={id} part="plan" path={at()}>
               <ExpressionField
