@@ -388,7 +388,7 @@ test("plans show their limits and paths, and only examples that work", async ({ 
       ],
     },
   });
-  const selectionRule = "{#request.path == '/health'}";
+  const selectionRule = "{#request.pathInfo == '/health'}";
   await system.apply([api("probed", { paths: ["/health"] }), api("ruled", { selectionRule })], "--deploy", "--wait");
   const plan = (name: string) => page.getByRole("region", { name, exact: true });
   await openAsVisitor(page, portalUrl(system, "apis/probed/plans"));

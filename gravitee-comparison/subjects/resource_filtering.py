@@ -45,7 +45,10 @@ Entry = tuple[Json, Sequence[Case]]
 def apis() -> Iterator[Api]:
     for seed in range(3):
         name, random = f"ant-{seed}", Random(seed)
-        yield filters(name, [generate(name, random) for _ in range(50)])
+        entries = [generate(name, random) for _ in range(50)]
+        yield filters(name, [entry for entry in entries if not denies_only_one_segment(entry)])
+    for name, pattern in (("rest", "/{id:.*}"), ("expression", "/{#request.method}")):
+        yield filters(f"resource-{name}", [({"blacklist": [rule(pattern)]}, [differing("/a", 403, REJECTED)])])
     yield filters("resource-options", list(options()))
     yield filters(
         "resource-no-pattern",
@@ -80,6 +83,11 @@ def generate(name: str, random: Random) -> Entry:
     ]
 
 
+def denies_only_one_segment(entry: Entry) -> bool:
+    """Tidegate rejects a blacklist whose last variable seems to take the rest of the path."""
+    return any(each["pattern"].endswith(("{*rest}", "{id:.*}")) for each in entry[0].get("blacklist", []))
+
+
 def options() -> Iterator[Entry]:
     grid = [Case(path, method) for path in ("/a", "/a/b", "/c") for method in ("GET", "DELETE")]
     yield {}, grid[:1]
@@ -104,7 +112,6 @@ def options() -> Iterator[Entry]:
     )
     yield {"blacklist": [rule("/a"), rule("/a", "GET")]}, [differing("/a", 405, 403)]
     yield {"whitelist": [rule("/{tenant}/{id}")]}, [differing("/admin", 200, 403), Case("/a/7")]
-    yield {"blacklist": [rule("/{#request.method}")]}, [differing("/a", 403, 200)]
     yield {"blacklist": [rule("/a/*/**")]}, [differing("/a/", 200, 403)]
     yield {"whitelist": [rule("/a/*/")]}, [differing("/a/", 200, 403)]
     yield {"blacklist": [rule("/**/a/*")]}, [differing("/a/", 200, 403)]

@@ -9,7 +9,7 @@ use reqwest::header::{
 };
 use serde_json::{Value as Json, json};
 use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom, Value};
-use tidegate_freemarker::Template;
+use tidegate_freemarker::{SyntaxError, Template};
 use tidegate_model::{
     Violation,
     notifier::{Event, EventType, Webhook},
@@ -41,8 +41,15 @@ pub fn check_templates(webhook: &Webhook) -> Result<(), Violation> {
         .keys()
         .map(|name| (name.clone(), "secret".to_owned()));
     let event = Event::new(EventType::AlertFired, "DEFAULT", 0, "");
-    render_or(Err, webhook, &secrets.collect(), &event, "API").map(drop)
+    render_or(Err, compile_strictly, webhook, &secrets.collect(), &event, "API").map(drop)
 }
+
+/// Also fails for a format that would be ignored, which only a stored notifier may have.
+fn compile_strictly(source: &str) -> Result<Template, SyntaxError> {
+    Template::undeployable(source).map_or_else(|| Template::compile(source), Err)
+}
+
+type Compile = fn(&str) -> Result<Template, SyntaxError>;
 
 /// What becomes of a template that cannot be rendered.
 type OnError = fn(Violation) -> Result<String, Violation>;
@@ -56,17 +63,19 @@ pub(crate) fn render(
     scope: &str,
 ) -> Result<Rendered, Violation> {
     let note = |violation: Violation| Ok(format!("(cannot render {})", violation.path));
-    render_or(note, webhook, secrets, event, scope)
+    render_or(note, Template::compile, webhook, secrets, event, scope)
 }
 
 fn render_or(
     on_error: OnError,
+    compile: Compile,
     webhook: &Webhook,
     secrets: &BTreeMap<String, String>,
     event: &Event,
     scope: &str,
 ) -> Result<Rendered, Violation> {
     let mut renderer = Renderer {
+        compile,
         variables: variables(event, scope),
         now_ms: event.timestamp,
         bytes: 0,
@@ -129,6 +138,7 @@ impl std::fmt::Debug for Renderer {
 }
 
 struct Renderer {
+    compile: Compile,
     variables: Json,
     now_ms: u64,
     bytes: usize,
@@ -143,7 +153,7 @@ impl Renderer {
                 format!("a template that can be rendered: {cause}"),
             )
         };
-        let template = Template::compile(source).map_err(|error| invalid(error.to_string()))?;
+        let template = (self.compile)(source).map_err(|error| invalid(error.to_string()))?;
         let text = template
             .render_within(self, STEPS_MAX)
             .map_err(|error| invalid(error.to_string()))?;
@@ -302,6 +312,10 @@ mod tests {
                 "webhook.headers.Authorization",
             ),
             (json!({"headers": {"Host": "a"}}), "webhook.headers.Host"),
+            (
+                json!({"headers": {"X-Count": "${expiresAt?string('0.0E0')}"}}),
+                "webhook.headers.X-Count",
+            ),
             (
                 json!({"url": "https://example.org/${api.name}"}),
                 "webhook.url",

@@ -17,12 +17,14 @@ pub(super) struct Version {
 pub(super) type Checked = Result<Version, Vec<Violation>>;
 
 impl Version {
-    /// A protective setting that edges would ignore blocks the deployment too, although `apply` only warns of it.
+    /// A protective setting that edges would ignore blocks the deployment too, even outside a guard.
     pub(super) fn new(document: Value, mut blockers: Vec<Violation>, notices: &[Notice]) -> Self {
-        let ignored = notices
+        let ignored: Vec<_> = notices
             .iter()
-            .filter(|notice| notice.code == NoticeCode::NotEnforced);
-        blockers.extend(ignored.map(|notice| {
+            .filter(|notice| notice.code == NoticeCode::NotEnforced)
+            .filter(|notice| blockers.iter().all(|blocker| blocker.path != notice.path))
+            .collect();
+        blockers.extend(ignored.into_iter().map(|notice| {
             Violation::with_reason(
                 notice.path.as_str(),
                 &notice.message,

@@ -162,7 +162,7 @@ fn the_manifests_of_the_manual_pass_strict_lint() -> anyhow::Result<()> {
             pages.push(entry?.path());
         }
     }
-    // These pages show a warning, or only parts of manifests.
+    // These pages show an error, or only parts of manifests.
     let skipped = [
         "troubleshooting.md",
         "kafka-encryption.md",

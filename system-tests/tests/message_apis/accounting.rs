@@ -82,7 +82,7 @@ fn dropped_messages_are_errors_with_their_positions() -> anyhow::Result<()> {
 fn a_filter_that_cannot_be_evaluated_is_counted_and_logged() -> anyhow::Result<()> {
     let filter = step(
         "message-filtering",
-        &json!({"filter": "{#jsonPath(#message.contnet, '$.total') > 100}"}),
+        &json!({"filter": "{(100 / (#jsonPath(#message.content, '$.total') - 500)) > 1}"}),
     );
     let edge = Edge::start(&[Api::idle("orders").steps("publish", &[filter])])?;
     edge.publish("/orders", r#"{"total": 500}"#)?;

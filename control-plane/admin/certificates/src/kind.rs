@@ -112,21 +112,7 @@ impl PlainHooks for Certificates {
         _state: &dyn StateReader,
         document: &Value,
     ) -> Result<Vec<Notice>, AdminError> {
-        let hosts = Certificate::read(document)
-            .map_err(AdminError::Invalid)?
-            .hosts;
         let chain = Pem::of(document).certificate;
-        let mut names = chain
-            .and_then(tidegate_certificate::names_and_validity)
-            .map(|(names, _)| names)
-            .unwrap_or_default();
-        names.retain(|name| !hosts.contains(name));
-        let message = format!(
-            "the certificate is also valid for {}, but edges use it only for its hosts",
-            names.join(", ")
-        );
-        let unused =
-            (!names.is_empty()).then(|| Notice::new(NoticeCode::HostUnused, "hosts", message));
         let problem = chain.and_then(|chain| chain_problem(chain, now_ms()));
         let problem = problem.map(|problem| {
             Notice::new(
@@ -135,7 +121,7 @@ impl PlainHooks for Certificates {
                 problem.to_string(),
             )
         });
-        Ok(unused.into_iter().chain(problem).collect())
+        Ok(Vec::from_iter(problem))
     }
 
     fn owners(&self, environment: &EnvironmentId, document: &Value) -> Vec<Bytes> {

@@ -167,7 +167,7 @@ async fn rejects_undeployable_api() {
         .iter()
         .map(|notice| notice.code.as_str())
         .collect();
-    assert!(codes.contains(&"unknown-policy"), "{codes:?}");
+    assert!(codes.contains(&"undeployable"), "{codes:?}");
     let rejection = admin.apis.deploy_api(deploy("echo", "")).await.unwrap_err();
     assert_eq!(rejection.code(), Code::FailedPrecondition);
     let found = field_violations(&rejection);
@@ -209,7 +209,7 @@ async fn operator_templates_are_stored_but_block_deploy() {
     let notices = results.into_inner().results.remove(0).notices;
     let places: Vec<&str> = notices
         .iter()
-        .filter(|notice| notice.code == "operator-template")
+        .filter(|notice| notice.code == "undeployable")
         .map(|notice| notice.path.as_str())
         .collect();
     let target = "endpointGroups[0].endpoints[0].configuration.target";

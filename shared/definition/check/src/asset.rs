@@ -1,13 +1,12 @@
 //! Validation of shared policy groups and organisation flows.
 
 use serde_json::Value;
-use tidegate_model::{Asset, Kind, Notice, Violation, manifests::ineffective_settings};
+use tidegate_model::{Asset, Kind, Notice, Violation};
 use tidegate_policies::secrets::{find_keys, find_secrets, redact_violations};
 
 use crate::{
-    shell_variables,
+    guards, shell_variables,
     supported::unprintable_names,
-    unmatched::check_methods,
     unresolved::{suppress_unresolved, unresolved},
     unused::UnusedParts,
 };
@@ -16,9 +15,7 @@ use crate::{
 #[must_use]
 pub fn check_asset(document: &Value, asset: &Asset) -> (Vec<Violation>, Vec<Notice>) {
     let (mut violations, mut notices) = tidegate_policies::validate_asset(asset);
-    notices.extend(tidegate_policies::expression_notices(document));
-    notices.extend(ineffective_settings(asset.kind().manifest_kind(), document));
-    check_methods(document, &mut notices);
+    notices.extend(guards::asset_notices(document, asset));
     suppress_unresolved(document, &mut violations);
     let kind = match asset {
         Asset::SharedPolicyGroup(_) => Kind::SharedPolicyGroup,
@@ -42,6 +39,8 @@ pub fn undeployable_asset(document: &Value, asset: &Asset) -> Vec<Violation> {
     reasons.extend(unresolved(document).into_iter().filter(is_executable));
     reasons.extend(shell_variables::undeployable(asset.kind().kind(), document));
     reasons.extend(unprintable_names(document));
+    let of_guards = guards::of_asset(document, asset, &reasons);
+    reasons.extend(of_guards);
     if matches!(asset, Asset::Organization(_)) {
         // One missing secret would stop every API, or let them run without these flows.
         let expected = "no secret: the organisation's flows accept none";

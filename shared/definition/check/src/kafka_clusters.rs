@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use tidegate_model::{
-    Api, Notice, NoticeCode,
+    Api, Notice, NoticeCode, NoticeSeverity,
     api::{bootstrap_servers, is_same_kafka_cluster},
 };
 
@@ -183,7 +183,7 @@ pub(crate) fn check_order(lint: &mut Lint<'_>) {
                 NoticeCode::UnreachableEndpoint,
                 format!("{}.tenants", later.path()),
                 format!("the tenant {tenant:?} uses the earlier endpoint {name:?}, which is for all tenants"),
-            ));
+            ).with_severity(NoticeSeverity::ErrorInV2));
         }
     }
 }

@@ -1,8 +1,8 @@
-//! Warns of paths, origins and error keys that do not match what they seem to.
+//! Finds paths, origins and error keys that do not match what they seem to.
 
 use tidegate_model::{
-    Api, Notice, NoticeCode,
-    api::{Cors, Listener, Selector},
+    Api, Notice, NoticeCode, NoticeSeverity,
+    api::{Cors, Flow, Listener, PathOperator, Selector},
     field_path,
 };
 
@@ -20,15 +20,8 @@ const KEYS_OF_STEPS: [(&str, &str); 6] = [
 
 pub(crate) fn check(lint: &mut Lint<'_>) {
     let (api, notices) = (lint.api, &mut lint.notices);
-    for (path, flow) in api.all_flows().filter(|(_, flow)| flow.enabled) {
-        for (index, selector) in flow.selectors.iter().enumerate() {
-            if let Selector::Http { path: pattern, .. } = selector {
-                notices.extend(wildcard_segment(
-                    pattern,
-                    format!("{path}.selectors[{index}].path"),
-                ));
-            }
-        }
+    for (path, flow) in api.all_flows() {
+        check_selectors(flow, &path, notices);
     }
     for (index, listener) in api.listeners.iter().enumerate() {
         let Listener::Http(http) = listener else {
@@ -48,21 +41,54 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
     );
 }
 
-fn warning(path: String, message: impl Into<String>, remedy: impl Into<String>) -> Notice {
+fn mistake(path: String, message: impl Into<String>, remedy: impl Into<String>) -> Notice {
     Notice::new(NoticeCode::NeverMatches, path, message.into()).with_remedy(remedy.into())
 }
 
-fn wildcard_segment(pattern: &str, path: String) -> Option<Notice> {
+/// Reports what can be meant, and opens nothing if it is not.
+fn warning(path: String, message: impl Into<String>, remedy: impl Into<String>) -> Notice {
+    mistake(path, message, remedy).with_severity(NoticeSeverity::Warning)
+}
+
+/// Checks the paths that the flow at `path` selects, if it is enabled.
+pub(crate) fn check_selectors(flow: &Flow, path: &str, notices: &mut Vec<Notice>) {
+    for (index, selector) in flow.selectors.iter().enumerate() {
+        if let Selector::Http {
+            path: pattern,
+            path_operator,
+            ..
+        } = selector
+            && flow.enabled
+        {
+            let path = format!("{path}.selectors[{index}].path");
+            let found = wildcard_segment(pattern, &path)
+                .or_else(|| final_wildcard(pattern, *path_operator, &path));
+            notices.extend(found);
+        }
+    }
+}
+
+fn wildcard_segment(pattern: &str, path: &str) -> Option<Notice> {
     let (start, rest) = pattern
         .split_once("/*/")
         .filter(|(_, rest)| !rest.is_empty())?;
     let message =
         "the path is a regular expression, in which `/*` stands for slashes and not for a segment";
-    Some(warning(
-        path,
-        message,
-        format!("Write `{start}/:name/{rest}`."),
-    ))
+    let remedy = format!("Write `{start}/:name/{rest}`.");
+    Some(mistake(path.to_owned(), message, remedy))
+}
+
+/// With another operator, the paths below match without the `*`.
+fn final_wildcard(pattern: &str, operator: PathOperator, path: &str) -> Option<Notice> {
+    let start = pattern.strip_suffix('*')?.trim_end_matches('*');
+    let is_plain = |letter: char| letter.is_alphanumeric() || letter == '/';
+    let is_wildcard = start.ends_with(is_plain) && !start.contains('\\');
+    (operator == PathOperator::Equals && is_wildcard).then(|| {
+        let message =
+            "the path is a regular expression, in which `*` only repeats the character before it";
+        let remedy = format!("Write `{start}` without `pathOperator`, or `{start}.*`.");
+        mistake(path.to_owned(), message, remedy)
+    })
 }
 
 fn repeated_listener_paths<'a>(api: &'a Api, prefix: &'a str) -> impl Iterator<Item = Notice> {
@@ -92,7 +118,7 @@ fn check_cors(cors: &Cors, path: &str, notices: &mut Vec<Notice>) {
         {
             let message = "the origin is a regular expression, in which `*` is no wildcard";
             let remedy = format!("Write `{pattern}`, or use the API's `cors` in tidegate/v2.");
-            notices.push(warning(
+            notices.push(mistake(
                 format!("{path}.allowOrigin[{index}]"),
                 message,
                 remedy,

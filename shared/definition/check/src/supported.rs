@@ -2,7 +2,8 @@
 //!
 //! A new rejection of definitions belongs here, and not among the violations of [`check`](crate::check). Edges do not call
 //! this, so a stored deployment keeps running, and `doctor` reports it. Its draft can still be saved, as closing a plan and a
-//! rollback require. A policy adds its own with `Check::Deployment`.
+//! rollback require. A policy adds its own with `Check::Deployment`. A finding that matters only in a guard is a notice
+//! with the severity `BlockerInGuard`.
 
 use serde_json::Value;
 use tidegate_model::{
@@ -14,7 +15,7 @@ use tidegate_model::{
 };
 
 use crate::{
-    addresses, limits::VIOLATIONS_MAX, messages, open_access, origins, shell_variables,
+    addresses, guards, limits::VIOLATIONS_MAX, messages, open_access, origins, shell_variables,
     unresolved::unresolved,
 };
 
@@ -57,6 +58,8 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     let mut addresses = addresses::undeployable(document, api);
     addresses.retain(|address| reasons.iter().all(|reason| reason.path != address.path));
     reasons.extend(addresses);
+    let of_guards = guards::of_api(document, api, &reasons);
+    reasons.extend(of_guards);
     reasons
 }
 

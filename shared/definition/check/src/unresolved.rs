@@ -8,7 +8,7 @@ use tidegate_model::{
     Violation,
     validate::{find_strings, is_template, is_within, operator_templates},
 };
-use tidegate_policies::secrets::find_secrets;
+use tidegate_policies::secrets::misplaced_secrets;
 
 /// Maximum number of secrets listed as blockers.
 const BLOCKERS_MAX: usize = 200;
@@ -16,9 +16,8 @@ const BLOCKERS_MAX: usize = 200;
 /// Lists the values of a document that no edge can resolve, as deployment blockers.
 #[must_use]
 pub fn unresolved(document: &Value) -> Vec<Violation> {
-    let secrets = find_secrets(document, &|_, _| true).into_iter();
     let mut reasons = operator_templates(document);
-    reasons.extend(secrets.filter_map(Result::err).take(BLOCKERS_MAX));
+    reasons.extend(misplaced_secrets(document).into_iter().take(BLOCKERS_MAX));
     reasons
 }
 

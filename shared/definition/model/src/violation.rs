@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::codes::NoticeCode;
+use crate::codes::{NoticeCode, NoticeSeverity};
 
 /// Maximum number of characters of an offending value shown to the user.
 const VALUE_CHARACTERS_MAX: usize = 80;
@@ -79,7 +79,7 @@ impl fmt::Display for Violation {
     }
 }
 
-/// A non-fatal finding about a document.
+/// A finding that does not keep every format from storing a document.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Notice {
     /// Stable code.
@@ -90,16 +90,19 @@ pub struct Notice {
     pub message: String,
     /// What the author can do about it, as a sentence.
     pub remedy: String,
+    /// Which formats reject it.
+    pub severity: NoticeSeverity,
 }
 
 impl Notice {
-    /// Creates a notice about a path, with the remedy of its code.
+    /// Creates a notice about a path, with the remedy and the severity of its code.
     pub fn new(code: NoticeCode, path: impl Into<String>, message: impl Into<String>) -> Self {
         Self {
             code,
             path: path.into(),
             message: message.into(),
             remedy: code.remedy().to_owned(),
+            severity: code.severity(),
         }
     }
 
@@ -107,6 +110,13 @@ impl Notice {
     #[must_use]
     pub fn with_remedy(mut self, remedy: impl Into<String>) -> Self {
         self.remedy = remedy.into();
+        self
+    }
+
+    /// Replaces the severity of the code, for a finding that is more or less certain or harmful than its others.
+    #[must_use]
+    pub fn with_severity(mut self, severity: NoticeSeverity) -> Self {
+        self.severity = severity;
         self
     }
 }

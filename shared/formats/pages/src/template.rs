@@ -130,6 +130,21 @@ impl Variables {
         ))
     }
 
+    /// Checks the template of a page that is being written.
+    ///
+    /// # Errors
+    /// As [`Self::evaluate`], and for a format that would be ignored.
+    pub fn check(&self, source: &str) -> Result<(), TemplateError> {
+        self.evaluate(source)?;
+        let (copy, lines) = rewrite(source, &marks(source), true);
+        let Some(ignored) = Template::undeployable(&copy) else {
+            return Ok(());
+        };
+        let construct = lines.iter().rfind(|(line, _)| *line <= ignored.line);
+        let cause = format!("{}, not {},", ignored.found, ignored.expected);
+        Err(error(source, construct.map_or(0, |(_, at)| *at), cause))
+    }
+
     /// Returns where the construct starts at which a template fails. The engine reports only the line of a syntax
     /// error, so this runs a copy in which each construct has a line of its own, and reports when it is reached.
     fn locate(&self, source: &str, marks: &[Mark]) -> Option<usize> {

@@ -57,6 +57,14 @@ fn templates_read_the_api_and_leave_other_marks_alone() {
 }
 
 #[test]
+fn only_a_stored_page_may_have_a_format_that_is_ignored() {
+    let source = "${api.id}\n${api.name?length?string('0.0E0')}";
+    assert!(variables().evaluate(source).is_ok());
+    assert_eq!(variables().check(source).unwrap_err().line, 2);
+    assert_eq!(variables().check("${api.id} ${HOME}"), Ok(()));
+}
+
+#[test]
 fn template_errors_have_line_and_column() {
     for (source, position, cause) in [
         (

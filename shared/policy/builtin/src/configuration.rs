@@ -13,8 +13,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, de::DeserializeOwned};
 use serde_json::{Map, Value};
 use tidegate_model::{
-    Notice, NoticeCode, Violation,
+    Notice, NoticeCode, NoticeSeverity, Violation,
     lenient::Lenient as _,
+    nearest,
     outline::Part,
     schema::{Applies, Setting, is_blank},
     validate::unknown_security_setting,
@@ -26,6 +27,9 @@ use crate::applies;
 
 /// Maximum nesting depth searched for unknown and ineffective fields.
 const DEPTH_MAX: usize = 16;
+
+/// Options of protective policies that only shape a response.
+const RESPONSE_OPTIONS: [&str; 2] = ["addHeaders", "errorMessage"];
 
 /// Validation results, with paths that start at the given root.
 #[derive(Debug, Default)]
@@ -54,18 +58,27 @@ pub(crate) fn check(configuration: &Value, schema: &Value, path: &str) -> Findin
             .map(|cause| violation(&cause, &configuration, path));
         findings.violations.extend(violations);
     }
-    let root = Setting::root(&configuration);
+    findings.notices = ignored_fields(&configuration, schema, path);
+    findings
+}
+
+/// Returns the notices of [`check`], without validating the values.
+pub(crate) fn field_notices(configuration: &Value, schema: &Value, path: &str) -> Vec<Notice> {
+    let configuration = normalized(configuration).unwrap_or_default();
+    ignored_fields(&coerce_scalars(schema, &configuration), schema, path)
+}
+
+fn ignored_fields(configuration: &Value, schema: &Value, path: &str) -> Vec<Notice> {
+    let mut notices = Vec::new();
     visit_fields(
-        &root,
+        &Setting::root(configuration),
         schema,
         schema,
         path,
         0,
-        &mut |path, setting, object| {
-            findings.notices.extend(notice(path, setting, object));
-        },
+        &mut |path, setting, object| notices.extend(notice(path, setting, object)),
     );
-    findings
+    notices
 }
 
 /// Returns the notice for a field of an object with this schema, if it is unknown or has no effect.
@@ -81,8 +94,31 @@ fn notice(path: &str, setting: &Setting<'_>, object: &Keywords<'_>) -> Option<No
     } else if unenforced.any(|name| name == setting.name) {
         Applies::NotEnforced(NoticeCode::NotEnforced.remedy()).check(setting, path)
     } else {
-        let message = "unknown field; it is kept but has no effect";
-        Some(Notice::new(NoticeCode::UnknownField, path, message))
+        Some(unknown_field(path, setting, object))
+    }
+}
+
+/// A list, or a near miss of a field that is not set, is meant to restrict a guard. Other fields may be those of a newer plugin.
+fn unknown_field(path: &str, setting: &Setting<'_>, object: &Keywords<'_>) -> Notice {
+    let message = "unknown field; it is kept but has no effect";
+    let notice = Notice::new(NoticeCode::UnknownField, path, message);
+    // Version 2 has a `scope` in nearly every step.
+    if setting.name == "scope" && setting.value.is_string() {
+        return notice;
+    }
+    let is_unset = |name: &&str| {
+        setting
+            .parent
+            .is_some_and(|parent| is_blank(&parent.value[*name]))
+    };
+    let declared = object.properties.into_iter().flat_map(Map::keys);
+    match nearest(setting.name, declared.map(String::as_str).filter(is_unset)) {
+        Some(name) if RESPONSE_OPTIONS.contains(&name) => notice,
+        Some(name) => notice
+            .with_remedy(format!("Write `{name}`, or remove the field."))
+            .with_severity(NoticeSeverity::BlockerInGuard),
+        None if setting.value.is_array() => notice.with_severity(NoticeSeverity::BlockerInGuard),
+        None => notice,
     }
 }
 

@@ -45,6 +45,7 @@ pub use support::environment::required_text;
 pub use support::url_component::encode_url_component;
 pub use tidegate_policy::{ApiTypes, CallerUse, Placement};
 pub use tidegate_policy::{Keywords, resolved};
+pub use validate::Guards;
 pub use validate::{
     ExpandedCheck, LATER_VARIABLES, LaterVariable, SharedFlows, Verdict, avoidable_topics,
     check_alone, check_expanded, expression_notices, expression_variables, identifying_steps,

@@ -67,7 +67,10 @@ impl Groups<'_> {
                     let message = format!(
                         "there is no shared policy group {reference:?}: the API cannot be deployed"
                     );
-                    notices.push(Notice::new(NoticeCode::MissingGroup, path, message));
+                    notices.push(
+                        Notice::new(NoticeCode::Undeployable, path, message)
+                            .with_remedy("Create the group, or correct the reference."),
+                    );
                 }
             }
         }

@@ -4,22 +4,21 @@ use std::sync::Arc;
 
 use tidegate_control_admin_core::{
     AdminError, Call, PreparedWrite, Store, WriteCall,
-    asset_kinds::{kind_of, stored_kind},
+    asset_kinds::kind_of,
     authorization, environment,
     impact::Assessment,
     lookup,
-    render::notice as render_notice,
 };
 use tidegate_control_distribution::{
     edges::EdgeDirectory,
     rollouts::{Change, Figures, Rollout, Status as RolloutStatus},
 };
-use tidegate_model::{ErrorCode, Notice, NoticeCode, access::Permission};
+use tidegate_model::{ErrorCode, access::Permission};
 use tidegate_proto::admin::v1::{
     self as proto, DeployApiRequest, DeployAssetRequest, Deployment, ListRolloutsRequest,
     ListRolloutsResponse, RolloutRequest, StartRolloutRequest, rollout_service_server,
 };
-use tidegate_state::{Collection as _, EnvironmentId, RolloutSubject, StateReader};
+use tidegate_state::{Collection as _, EnvironmentId, StateReader};
 use tokio::time::timeout_at;
 use tonic::{Request, Response, Status};
 
@@ -165,7 +164,7 @@ impl rollout_service_server::RolloutService for RolloutService {
             ..
         } = body;
         let strategy = strategy.unwrap_or_default();
-        let mut deployment = if asset.is_some() {
+        let deployment = if asset.is_some() {
             let deploy = DeployAssetRequest {
                 environment: environment.to_string(),
                 kind: body.asset_kind,
@@ -192,23 +191,6 @@ impl rollout_service_server::RolloutService for RolloutService {
                 .await?
                 .into_inner()
         };
-        let subject = RolloutSubject {
-            asset: asset.map(stored_kind),
-            id: deployment.api_id.clone(),
-        };
-        let number = deployment.number;
-        let is_skipped = move |state: &dyn StateReader| {
-            let newest = Rollout::read(state, &environment, &subject)?;
-            Ok(newest.is_none_or(|newest| newest.value.deployment < number))
-        };
-        if self.store.read_local(&call, is_skipped).await? {
-            let message = match asset {
-                None => "the API was not being served, so it was deployed to all edges at once",
-                Some(_) => "it had no deployed version, so it was deployed to all edges at once",
-            };
-            let notice = Notice::new(NoticeCode::RolloutSkipped, "", message);
-            deployment.notices.push(render_notice(&notice));
-        }
         Ok(Response::new(deployment))
     }
 

@@ -362,7 +362,7 @@ fn a_rejected_update_stops_an_api_only_if_it_adds_protection() {
         (plain(), with(&deny()), false),
         (
             plain(),
-            deployed(|api| api["plans"][1]["selectionRule"] = json!("{#request.path == '/a'}")),
+            deployed(|api| api["plans"][1]["selectionRule"] = json!("{#request.method == 'GET'}")),
             false,
         ),
         (plain(), with(&header), true),

@@ -64,7 +64,7 @@ pub(super) fn check_template(
         return Ok(());
     };
     for (path, content) in page.contents() {
-        variables.evaluate(content).map_err(|error| {
+        variables.check(content).map_err(|error| {
             Violation::with_reason(
                 path,
                 &error.to_string(),

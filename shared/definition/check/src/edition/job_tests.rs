@@ -251,10 +251,22 @@ fn gravitee_gets_a_rule_instead_of_excepted_paths() {
     }
 }
 
-/// Each specification must get one warning, with this code and with this text in its remedy.
+/// Each specification must get one notice, with this code and with this text in its remedy. Only a warning lets it pass.
 fn assert_warnings(cases: &[(String, &str, &str)]) {
     for (spec, code, remedy) in cases {
-        let notices = check(&api(spec), &[]).notices;
+        let text = manifest("Api", spec);
+        let written = tidegate_model::parse_value("a", text.as_bytes()).unwrap();
+        let Ok(SourceDocument::Api(read)) = super::read_unchecked(written) else {
+            panic!("{spec}");
+        };
+        let notices = check(&read.canonical, &[]).notices;
+        let is_warning =
+            |notice: &Notice| notice.severity == tidegate_model::NoticeSeverity::Warning;
+        assert_eq!(
+            super::parse_source("a", text.as_bytes()).is_ok(),
+            notices.iter().all(is_warning),
+            "{spec}"
+        );
         let is_expected =
             |only: &Notice| only.code.to_string() == *code && only.remedy.contains(remedy);
         assert!(

@@ -1,7 +1,7 @@
 //! Checks a document by itself, and takes the warnings that `tidegate/v2` does not allow as errors.
 
 use tidegate_model::{
-    Api, Asset, Kind, Notice, NoticeCode, SourceDocument, Violation,
+    Api, Asset, Kind, Notice, NoticeCode, NoticeSeverity, SourceDocument, Violation,
     declared_kinds::manifest_violations, document::unsupported, manifests::ineffective_settings,
 };
 
@@ -71,9 +71,9 @@ pub(super) fn findings(document: &SourceDocument) -> (Vec<Violation>, Vec<Notice
 }
 
 fn errors(notices: Vec<Notice>) -> Vec<Violation> {
-    let errors = notices.into_iter().filter(|notice| {
-        notice.code.is_error_in_v2() || notice.remedy == NoticeCode::TEXT_CONDITION_REMEDY
-    });
+    let errors = notices
+        .into_iter()
+        .filter(|notice| notice.severity != NoticeSeverity::Warning);
     errors.map(error).collect()
 }
 
@@ -88,7 +88,7 @@ fn error(notice: Notice) -> Violation {
             "an unknown value",
             "a value that `tidegate explain` lists".to_owned(),
         ),
-        NoticeCode::UnknownResource => (
+        NoticeCode::Undeployable if notice.path.starts_with("resources[") => (
             "",
             "a resource with its own `type` and `configuration`".to_owned(),
         ),

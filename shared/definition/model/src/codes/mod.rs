@@ -4,7 +4,9 @@ mod declare;
 mod errors;
 mod findings;
 mod notices;
+mod severity;
 
 pub use errors::ErrorCode;
 pub use findings::FindingCode;
 pub use notices::NoticeCode;
+pub use severity::NoticeSeverity;

@@ -1,6 +1,6 @@
 //! The table of warning codes. `make fix` makes `docs/reference/warnings.md` from it.
 
-use super::declare::codes;
+use super::{declare::codes, severity::NoticeSeverity};
 
 codes! {
     /// The kind of a [`Notice`](crate::Notice).
@@ -26,8 +26,6 @@ codes! {
             => "Set the value in a step without a condition, instead of appending it. Or remove the name in an earlier step.",
         ConditionCanFail = "condition-can-fail": "A selection rule or the condition of a protective step fails if a header, a claim or another value is missing. The step is then skipped, or with `onExpressionError: fail` the request fails."
             => "Compare the value with `null` before you use it.",
-        ConditionWithoutBraces = "condition-without-braces": "A condition is not written as an expression."
-            => "Write the condition as `{#…}`.",
         Conflict = "conflict": "Two documents have the same name, ID or route, so `apply` rejects them together."
             => "Change one of the documents, or check and apply them separately.",
         Converted = "converted": "A setting of a v1 or v2 definition behaves differently after its conversion, or is dropped."
@@ -64,8 +62,6 @@ codes! {
             => "Put the step in both `publish` and `subscribe`, with the same `key` and `topics`.",
         UnknownServer = "unknown-server": "A listener has an ID in `servers`, or a Kafka `port`, that the API's edges do not have."
             => "Correct the ID, or start an edge with that server. Remove `port`, unless a load balancer listens there or all clients use plaintext.",
-        MissingGroup = "missing-group": "A step names a shared policy group that does not exist."
-            => "Create the group, or correct the reference.",
         MissingProperty = "missing-property": "A plan's security, an endpoint or a resource reads a property that the API does not have."
             => "Add the property, correct its key, or give it a default with `?:`.",
         MissingResource = "missing-resource": "A step or plan names no resource, one that the API does not have, or one of the wrong type."
@@ -76,14 +72,12 @@ codes! {
             => "Remove the setting.",
         NoTerms = "no-terms": "A plan's `generalConditions` names no published Markdown page, so subscribers accept no terms."
             => "Publish a Markdown page of the API, and name it in `generalConditions`.",
-        NotEnforced = "not-enforced": "A setting is meant to protect the API, and edges do not enforce it."
+        NotEnforced = "not-enforced": "A draft has a setting that is meant to protect the API, and that edges do not enforce."
             => "Protect the API in another way, and remove the setting.",
         NotInherited = "not-inherited": "An endpoint does not inherit the `sharedConfiguration` of its group."
             => "Set `inheritConfiguration: true` on the endpoints.",
         OpenAccess = "open-access": "A setting admits more clients than the rest of the definition suggests."
             => "Restrict it as the message says.",
-        OperatorTemplate = "operator-template": "A value contains a template of Gravitee's Kubernetes operator."
-            => "Replace the template with its value, or with a secret.",
         OptionalBlacklist = "optional-blacklist": "An expression in a blacklist denies no address if its value is absent."
             => "End the expression with `?: ''` to accept that, or with `?: '0.0.0.0/0,::/0'` to deny all.",
         PatternAtLatest = "pattern-at-latest": "A subscriber can miss the first records of a topic pattern that has matched no topic so far."
@@ -98,18 +92,14 @@ codes! {
             => "Select the step for the client's method too, or restrict the new method with `resource-filtering` after the override.",
         UncoveredRoute = "uncovered-route": "A budget or another step does not run for some routes or plans of an LLM API."
             => "Unless that is intended, add the step to a flow for all paths.",
-        Undeployable = "undeployable": "`apply --deploy` rejects the document."
+        Undeployable = "undeployable": "A draft cannot be deployed, for example because it names a policy, a resource type or a shared policy group that does not exist."
             => "Give the field the expected value.",
         UnknownCaller = "unknown-caller": "A step needs the caller, but runs before any plan: in the organisation's flows, or in `entrypointConnect`."
             => "Move the step to a plan or an API, for example as a shared policy group.",
         UnknownField = "unknown-field": "A field is not known. It is stored, and has no effect."
             => "Correct the name, or remove the field.",
-        UnknownPolicy = "unknown-policy": "A step names a policy that Tidegate does not have."
-            => "Correct the name, or remove the step.",
         UnknownProperty = "unknown-property": "An expression reads a property that its variable does not have."
             => "Correct the name.",
-        UnknownResource = "unknown-resource": "A resource has a type or a setting that Tidegate does not support."
-            => "Replace the resource, or remove it.",
         UnknownVariable = "unknown-variable": "An expression reads a variable that does not exist."
             => "Correct the name.",
         UnreachableEndpoint = "unreachable-endpoint": "A Kafka endpoint for some tenants is not used, because an earlier one is for all tenants, or no edge has its tenant."
@@ -122,8 +112,6 @@ codes! {
             => "Choose a path that the step's flow selects, or let the flow select all paths.",
         UnsignedIds = "unsigned-ids": "An LLM or MCP API does not bind the IDs of stored responses or tasks to its callers or endpoints."
             => "Set `signIds` in the entrypoint.",
-        UnsupportedSecurity = "unsupported-security": "A plan names a security type that Tidegate does not have."
-            => "Choose another security type, or close the plan.",
         UnusedStep = "unused-step": "A step is in a phase in which it does nothing."
             => "Move the step to a phase that its policy supports, or remove it.",
     }
@@ -149,8 +137,6 @@ codes! {
             => "Set `host` on the path.",
         HostShared = "host-shared": "A host is also used by another team's API or certificate."
             => "Check that both teams should use the host.",
-        HostUnused = "host-unused": "No API uses a host of a certificate."
-            => "Deploy an API on the host, or remove the host.",
         IdsRevoked = "ids-revoked": "A deployment ends stored conversations of an LLM API, or tasks of an MCP API."
             => "If clients must continue them, restore the setting, which makes their IDs valid again.",
         Managed = "managed": "Terraform or an operator manages the resource, and may undo the change."
@@ -191,8 +177,6 @@ codes! {
             => "To try other changes on a few edges first, deploy them separately.",
         RolloutKeepsPlan = "rollout-keeps-plan": "A rollout withdraws a keyless plan, which the edges outside its waves still serve."
             => "To close the plan on all edges at once, run `tidegate rollout promote`.",
-        RolloutSkipped = "rollout-skipped": "Nothing was being served, so the deployment went to all edges at once."
-            => "No action is needed.",
         RolloutWithoutAnalytics = "rollout-without-analytics": "A rollout has gates on traffic, but a version of the API has no analytics."
             => "Watch this rollout yourself, and keep `analytics.enabled` on for later ones.",
         RouteTaken = "route-taken": "A path takes requests from another team's API, or loses requests to it."
@@ -215,7 +199,7 @@ codes! {
             => "Create it, or correct the name. Replace an ID from Gravitee with the name.",
         UnknownMember = "unknown-member": "A member is a user or group that does not exist."
             => "Create the user or group, and apply again.",
-        UnknownParent = "unknown-parent": "A page in a definition names a folder that the definition does not have."
+        UnknownParent = "unknown-parent": "A page in a definition names a folder that the definition does not have, so it is not published."
             => "Correct the page's parent, or add the folder to `pages`.",
         UnlistedMember = "unlisted-member": "A member exists that the document does not list."
             => "List the member, or apply with `--prune`.",
@@ -240,12 +224,23 @@ codes! {
 }
 
 impl NoticeCode {
-    /// The remedy of a [`Self::ConditionWithoutBraces`] whose value is text, which `tidegate/v2` rejects. That code also
-    /// covers conditions that work.
-    pub const TEXT_CONDITION_REMEDY: &'static str = "Write the whole condition as one `{#…}`.";
+    /// Returns the severity that a notice with this code has, unless its check sets another.
+    #[must_use]
+    pub const fn severity(self) -> NoticeSeverity {
+        match self {
+            Self::InvalidPattern
+            | Self::NeverMatches
+            | Self::NotEnforced
+            | Self::SelectorPath
+            | Self::UnknownProperty
+            | Self::UnknownVariable
+            | Self::UnusedStep => NoticeSeverity::BlockerInGuard,
+            _ if self.is_error_in_v2() => NoticeSeverity::ErrorInV2,
+            _ => NoticeSeverity::Warning,
+        }
+    }
 
-    /// Returns whether `tidegate/v2` rejects a document that has this notice by itself: a part of it would be ignored.
-    /// Advice on a design that an author may intend must have another code.
+    /// Returns whether the code says that a part of a document cannot do what it says, which `tidegate/v2` rejects.
     #[must_use]
     pub const fn is_error_in_v2(self) -> bool {
         matches!(
@@ -257,9 +252,15 @@ impl NoticeCode {
                 | Self::NotInherited
                 | Self::OptionalBlacklist
                 | Self::UnknownField
-                | Self::UnknownPolicy
-                | Self::UnknownResource
                 | Self::UnusedStep
+                | Self::InvalidPattern
+                | Self::MissingResource
+                | Self::NeverMatches
+                | Self::SelectorPath
+                | Self::UnknownProperty
+                | Self::UnknownVariable
+                | Self::UnreachablePlan
+                | Self::UnservedEntrypoint
         )
     }
 }

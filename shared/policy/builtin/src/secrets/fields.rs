@@ -25,19 +25,26 @@ static CONFIGURATIONS: LazyLock<Vec<&(&str, Marks)>> = LazyLock::new(|| {
     all
 });
 
-/// Whether `field` of the plugin `plugin` accepts secrets.
+/// Whether edges resolve secrets in `field` of the plugin `plugin`.
 pub(super) fn accepts_secrets(plugin: &str, field: &str) -> bool {
+    // Stored deployments of these connectors can have references in each other's fields.
+    let brokers = [MQTT5, RABBITMQ, SOLACE];
+    if brokers.contains(&plugin) {
+        brokers.iter().any(|broker| declares_secrets(broker, field))
+    } else {
+        declares_secrets(plugin, field)
+    }
+}
+
+/// Whether the plugin `plugin` has `field`, and it accepts secrets.
+pub(super) fn declares_secrets(plugin: &str, field: &str) -> bool {
     if let Some(resource) = find_resource(plugin) {
         let name = field.split('.').next().unwrap_or_default();
         return !resource.deferred_fields.contains(&name);
     }
-    // Stored deployments of these connectors can have references in each other's fields.
-    let is_broker = |name: &str| [MQTT5, RABBITMQ, SOLACE].contains(&name);
-    let is_for_plugin =
-        |name: &str| name.eq_ignore_ascii_case(plugin) || (is_broker(name) && is_broker(plugin));
     CONFIGURATIONS
         .iter()
-        .any(|(name, marks)| is_for_plugin(name) && accepts(marks, "", field))
+        .any(|(name, marks)| name.eq_ignore_ascii_case(plugin) && accepts(marks, "", field))
 }
 
 /// `marks` are those of the field `parent`.
@@ -104,5 +111,12 @@ mod tests {
             }
         }
         assert!(rejected.is_empty(), "{rejected:?}");
+    }
+
+    #[test]
+    fn a_broker_declares_only_its_own_fields() {
+        assert!(declares_secrets(SOLACE, "vpnName"));
+        assert!(!declares_secrets(MQTT5, "vpnName"));
+        assert!(!declares_secrets(SOLACE, "virtualHost"));
     }
 }

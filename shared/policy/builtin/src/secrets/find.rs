@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use tidegate_expression::{SecretUse, Template};
 use tidegate_model::Violation;
 
-use super::fields::accepts_secrets;
+use super::fields::{accepts_secrets, declares_secrets};
 
 /// Keeps one definition from using up the limit of an edge.
 const SECRETS_MAX: usize = 100;
@@ -38,8 +38,25 @@ pub fn find_secrets(
     document: &Value,
     is_used: &dyn Fn(&str, &Map<String, Value>) -> bool,
 ) -> Vec<Result<SecretField, Violation>> {
+    find(document, is_used, accepts_secrets)
+}
+
+/// Lists the references that block a deployment: the violations of [`find_secrets`], and those in a field that only another
+/// broker has.
+#[must_use]
+pub fn misplaced_secrets(document: &Value) -> Vec<Violation> {
+    let found = find(document, &|_, _| true, declares_secrets);
+    found.into_iter().filter_map(Result::err).collect()
+}
+
+fn find(
+    document: &Value,
+    is_used: &dyn Fn(&str, &Map<String, Value>) -> bool,
+    accepts: fn(&str, &str) -> bool,
+) -> Vec<Result<SecretField, Violation>> {
     let mut finder = Finder {
         is_used,
+        accepts,
         path: String::new(),
         names: Vec::new(),
         found: Vec::new(),
@@ -58,6 +75,8 @@ pub fn find_secrets(
 
 struct Finder<'d> {
     is_used: &'d dyn Fn(&str, &Map<String, Value>) -> bool,
+    /// Whether a field of a plugin may have references.
+    accepts: fn(&str, &str) -> bool,
     path: String,
     /// The field names in `path`.
     names: Vec<&'d str>,
@@ -115,7 +134,7 @@ impl<'d> Finder<'d> {
 
     fn text(&mut self, text: &str, plugin: Option<Plugin<'_>>) {
         let is_accepted = plugin.is_some_and(|Plugin { name, depth }| {
-            accepts_secrets(name, &self.names[depth..].join("."))
+            (self.accepts)(name, &self.names[depth..].join("."))
         });
         let uses = match Template::compile(text) {
             Ok(template) => template.secrets(),

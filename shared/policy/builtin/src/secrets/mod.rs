@@ -11,7 +11,7 @@ mod marks;
 mod values;
 
 pub use fields::is_store_or_proxy_field;
-pub use find::{SecretField, find_secrets};
+pub use find::{SecretField, find_secrets, misplaced_secrets};
 pub use keys::{KeyField, find_keys};
 pub use marks::is_marked;
 pub use values::{SecretValue, mask_user_info, redact_violations, visit_secrets};

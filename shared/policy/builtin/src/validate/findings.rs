@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Notice, NoticeCode, Violation,
+    Notice, NoticeCode, NoticeSeverity, Violation,
     api::{Flow, Plan, Resource, Selector, Step},
 };
 use tidegate_policy::{CompileContext, Phase, RegisteredPolicy};
@@ -73,22 +73,18 @@ impl Findings<'_> {
             let suggestion = nearest(&step.policy).map(|name| format!(" (did you mean {name}?)"));
             let suggestion = suggestion.unwrap_or_default();
             let message = format!("'{}'{suggestion}: {message}", step.policy);
-            self.notices.push(Notice::new(
-                NoticeCode::UnknownPolicy,
-                format!("{path}.policy"),
-                message,
-            ));
+            self.notices.push(
+                Notice::new(NoticeCode::Undeployable, format!("{path}.policy"), message)
+                    .with_remedy("Correct the name, or remove the step.")
+                    .with_severity(NoticeSeverity::ErrorInV2),
+            );
             return;
         };
         self.known_step(step, policy, phase, path);
     }
 
     fn known_step(&mut self, step: &Step, policy: &dyn RegisteredPolicy, phase: Phase, path: &str) {
-        if !policy.declaration().phases.contains(&phase) {
-            let message = format!("'{}' does nothing in this phase", step.policy);
-            self.notices
-                .push(Notice::new(NoticeCode::UnusedStep, path, message));
-        }
+        self.notices.extend(wrong_phase(step, policy, phase, path));
         let config_path = format!("{path}.configuration");
         if step.enabled {
             self.named_resources(&step.configuration, &config_path);
@@ -156,7 +152,7 @@ impl Findings<'_> {
             );
             let path = format!("{path}.security.type");
             self.notices.push(
-                Notice::new(NoticeCode::UnsupportedSecurity, path, message)
+                Notice::new(NoticeCode::Undeployable, path, message)
                     .with_remedy("Choose another security type, or close the plan."),
             );
             return;
@@ -195,8 +191,11 @@ impl Findings<'_> {
                 ),
             };
             let path = format!("{path}.{field}");
-            self.notices
-                .push(Notice::new(NoticeCode::UnknownResource, path, message));
+            self.notices.push(
+                Notice::new(NoticeCode::Undeployable, path, message)
+                    .with_remedy("Replace the resource, or remove it.")
+                    .with_severity(NoticeSeverity::ErrorInV2),
+            );
             return;
         };
         let config_path = format!("{path}.configuration");
@@ -244,4 +243,18 @@ impl Findings<'_> {
             self.violations.push(expressions::violation(path, error));
         }
     }
+}
+
+/// Reports a step that is in a phase which its policy does not have.
+pub(super) fn wrong_phase(
+    step: &Step,
+    policy: &dyn RegisteredPolicy,
+    phase: Phase,
+    path: &str,
+) -> Option<Notice> {
+    let phases = policy.declaration().phases;
+    (!phases.contains(&phase)).then(|| {
+        let message = format!("'{}' does nothing in this phase", step.policy);
+        Notice::new(NoticeCode::UnusedStep, path, message)
+    })
 }

@@ -1,7 +1,9 @@
-//! Iterates over the flows of an API and their phases.
+//! Iterates over the flows of an API and their phases, and recognises the steps that protect it.
 
 use tidegate_model::api::{Api, Flow, Step};
-use tidegate_policy::Phase;
+use tidegate_policy::{Phase, Placement};
+
+use crate::{configuration::normalized, registry::find};
 
 /// What is expected of an API that has a step or a selector for MCP calls.
 pub(super) const NEEDS_MCP: &str = "an API with the entrypoint mcp-proxy or mcp";
@@ -28,4 +30,17 @@ pub fn phases(flow: &Flow) -> [(Phase, &[Step]); 7] {
         (Phase::Connect, &flow.connect),
         (Phase::Interact, &flow.interact),
     ]
+}
+
+/// Returns whether a step protects an API, by its policy or as it is configured. A shared policy group counts, because it can
+/// get such a step without a deployment of the API.
+pub(super) fn is_guard(step: &Step) -> bool {
+    step.shared_policy_group().is_some()
+        || find(&step.policy).is_some_and(|policy| {
+            policy.declaration().protection.is_protective() || {
+                let configuration = normalized(&step.configuration).unwrap_or_default();
+                let report = policy.check(&configuration, &Placement::default());
+                report.protection.is_protective()
+            }
+        })
 }

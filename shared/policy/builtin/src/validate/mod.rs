@@ -8,6 +8,7 @@ mod expanded;
 mod expressions;
 mod findings;
 mod flows;
+mod guards;
 mod resources;
 mod variables;
 
@@ -19,5 +20,6 @@ pub use expanded::{
     identifying_steps, listener_paths, selector_with_listener_path,
 };
 pub use flows::phases;
+pub use guards::Guards;
 pub use resources::resource_types;
 pub use variables::{LATER_VARIABLES, LaterVariable, expression_notices, expression_variables};

@@ -1,5 +1,4 @@
-//! Warns of expressions that compile but cannot mean what they say: unknown variables and properties, and conditions without
-//! braces. Gravitee deploys them too, so they do not block a deployment.
+//! Finds expressions that compile but cannot mean what they say: unknown variables and properties, and conditions that are text.
 
 use serde_json::Value;
 use tidegate_expression::Template;
@@ -140,6 +139,8 @@ impl Checker {
     fn value(&mut self, value: &Value, name: &str, path: &str) {
         match value {
             Value::String(text) if CONDITIONS.contains(&name) => self.condition(text.trim(), path),
+            // A document in a resource is not evaluated, and can have Markdown's `{#anchor}`.
+            Value::String(_) if name == "content" && path.starts_with("resources[") => {}
             Value::String(text) if name != "description" && text.contains('#') => {
                 self.template(text, path)
             }
@@ -166,11 +167,6 @@ impl Checker {
             .iter()
             .any(|word| text.eq_ignore_ascii_case(word));
         if text.starts_with('#') {
-            self.add(
-                NoticeCode::ConditionWithoutBraces,
-                path,
-                "the condition has no braces".to_owned(),
-            );
             self.template(&format!("{{{text}}}"), path);
         } else if !is_constant
             && Template::compile(text).is_ok_and(|template| template.is_literal())
@@ -218,7 +214,7 @@ impl Checker {
             && template.literals().any(names_record)
         {
             let message = "`#message` is plain text here, so all records get the same value; an expression begins with {#, {( or {T(, as in eu-{#message.key}";
-            self.add(NoticeCode::ConditionWithoutBraces, path, message.to_owned());
+            self.add(NoticeCode::NeverMatches, path, message.to_owned());
         }
         for (variable, property) in template.variables() {
             match self
@@ -260,8 +256,8 @@ impl Checker {
     }
 
     fn add_text_condition(&mut self, path: &str, message: &str) {
-        let notice = Notice::new(NoticeCode::ConditionWithoutBraces, path, message);
-        self.push(notice.with_remedy(NoticeCode::TEXT_CONDITION_REMEDY));
+        let notice = Notice::new(NoticeCode::NeverMatches, path, message);
+        self.push(notice.with_remedy("Write the whole condition as one `{#…}`."));
     }
 
     fn push(&mut self, notice: Notice) {
@@ -317,7 +313,6 @@ mod tests {
             ("request.method == 'GET'", "never true"),
             ("{request.method == 'GET'}", "never true"),
             ("#request.methd == 'GET'", "is method"),
-            ("#request.method == 'GET'", "has no braces"),
             ("{#request.method} == 'GET'", "outside its braces"),
             ("!{#request.ssl == null}", "outside its braces"),
         ] {
@@ -340,6 +335,7 @@ mod tests {
         for step in [
             json!({"condition": " TRUE ", "messageCondition": "", "description": "{#a}"}),
             json!({"condition": "{#request.jsonContent.any == #api.properties['any']}", "configuration": {"a": "{#calloutResponse.content}"}}),
+            json!({"condition": "#request.method == 'GET'"}),
             json!({"condition": "{#a}", "enabled": false}),
             json!({"policy": "javascript", "configuration": {"script": "class A {#a}"}}),
         ] {

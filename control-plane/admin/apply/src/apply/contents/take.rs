@@ -193,13 +193,15 @@ impl Import<'_> {
         let converted = converted.into_iter();
         let converted =
             converted.filter_map(|(position, page)| Some((position.parse::<usize>().ok()?, page)));
-        let pages = self.identify(converted.collect(), &entries, &known)?;
+        let mut pages = self.identify(converted.collect(), &entries, &known)?;
         link_terms(document, before, &known, &pages);
-        self.notices.extend(
-            pages
-                .iter()
-                .filter_map(|(at, page)| unknown_parent(*at, &entries[*at], page)),
-        );
+        for (at, page) in &mut pages {
+            if let Some(notice) = unknown_parent(*at, &entries[*at], page) {
+                // The missing folder may be what limits its readers.
+                page.published = false;
+                self.notices.push(notice);
+            }
+        }
 
         let ids: BTreeMap<usize, String> = pages
             .iter()
@@ -390,7 +392,7 @@ fn unknown_parent(position: usize, entry: &Value, page: &Page) -> Option<Notice>
         .filter_map(|field| Some((field, text(entry, field)?)));
     let (field, parent) = named.find(|(_, parent)| !["", "ROOT"].contains(parent))?;
     page.parent.is_empty().then(|| {
-        let message = format!("there is no folder {parent:?}, so the page is at the top, where no folder limits who reads it");
+        let message = format!("there is no folder {parent:?}, so the page is at the top, and is not published");
         Notice::new(NoticeCode::UnknownParent, format!("{PAGES_FIELD}[{position}].{field}"), message)
     })
 }

@@ -66,7 +66,7 @@ pub(super) fn remove(value: &mut Value, path: &[String]) -> Option<Value> {
     }
 }
 
-fn get_mut<'a>(value: &'a mut Value, path: &[String]) -> Option<&'a mut Value> {
+pub(super) fn get_mut<'a>(value: &'a mut Value, path: &[String]) -> Option<&'a mut Value> {
     path.iter().try_fold(value, |at, name| child_mut(at, name))
 }
 

@@ -5,7 +5,7 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Api, Asset, Notice, NoticeCode, SourceDocument, Violation,
+    Api, Asset, Notice, NoticeCode, NoticeSeverity, SourceDocument, Violation,
     document::recognise,
     lenient::Lenient as _,
     manifests::METADATA,
@@ -13,7 +13,7 @@ use tidegate_model::{
 };
 use tidegate_policies::{Keywords, has_effect};
 
-use super::edit::{Path, SPEC, remove, resolve, select};
+use super::edit::{Path, SPEC, get_mut, remove, resolve, select};
 use crate::{
     asset::undeployable_asset,
     edition::{names::unknown_fields, strictness::findings},
@@ -28,13 +28,16 @@ pub(super) fn remove_ignored(manifest: &mut Value, shape: Shape) -> Vec<Notice> 
         return Vec::new();
     };
     let mut notices = findings(&document).1;
-    notices.retain(|one| one.code.is_error_in_v2() && one.code != NoticeCode::UnknownField);
+    notices.retain(|notice| {
+        notice.severity != NoticeSeverity::Warning && notice.code != NoticeCode::UnknownField
+    });
     notices.extend(unknown(&manifest[SPEC], shape));
     if !notices.is_empty() {
-        // An unknown setting for TLS or authentication prevents a deployment, which must not succeed without it.
+        // A deployment that is rejected for a protection must not succeed without it.
         let blockers = blockers(&document);
         notices.retain(|one| blockers.iter().all(|blocker| blocker.path != one.path));
     }
+    confirm_repeated_paths(&mut manifest[SPEC], &notices);
     let mut removed = remove_all(&mut manifest[SPEC], shape, notices);
     let of_metadata = unknown(&manifest[METADATA.name], METADATA.shape);
     for notice in remove_all(&mut manifest[METADATA.name], METADATA.shape, of_metadata) {
@@ -42,6 +45,20 @@ pub(super) fn remove_ignored(manifest: &mut Value, shape: Shape) -> Vec<Notice> 
         removed.push(Notice { path, ..notice });
     }
     removed
+}
+
+/// Removes the first slash of each selector that begins with the listener's path. It then matches the same requests, and says
+/// that they repeat that path.
+fn confirm_repeated_paths(spec: &mut Value, notices: &[Notice]) {
+    for notice in notices {
+        if notice.code == NoticeCode::SelectorPath
+            && let Some(path) = resolve(spec, &notice.path)
+            && let Some(Value::String(selector)) = get_mut(spec, &path)
+            && selector.starts_with('/')
+        {
+            selector.remove(0);
+        }
+    }
 }
 
 fn unknown(value: &Value, shape: Shape) -> Vec<Notice> {

@@ -121,7 +121,7 @@ pub(super) const ON_MESSAGES: Applies<'_> = If(&Condition {
 });
 
 pub(super) const NAMES_ENTRYPOINTS: Applies<'_> = If(&Condition {
-    code: NoticeCode::NoEffect,
+    code: NoticeCode::NeverMatches,
     text: "to the types of the API's entrypoints",
     remedy: "Correct the type, or add the entrypoint to a listener.",
     holds: |at| {
@@ -138,7 +138,7 @@ pub(super) const NAMES_ENTRYPOINTS: Applies<'_> = If(&Condition {
 });
 
 pub(super) const COVERS_PHASES: Applies<'_> = If(&Condition {
-    code: NoticeCode::NoEffect,
+    code: NoticeCode::NeverMatches,
     text: "if it lists each message phase in which the flow has steps",
     remedy: "Add the operation, or move the steps to another flow.",
     holds: |at| {

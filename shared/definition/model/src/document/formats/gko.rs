@@ -81,7 +81,8 @@ pub(super) fn read(mut manifest: JsonObject) -> Result<SourceDocument, Vec<Viola
                 "{}: kept, but templates of the operator are not resolved: the API cannot be deployed",
                 template.value
             );
-            Notice::new(NoticeCode::OperatorTemplate, template.path, message)
+            Notice::new(NoticeCode::Undeployable, template.path, message)
+                .with_remedy("Replace the template with its value, or with a secret.")
         }));
     }
     Ok(document)

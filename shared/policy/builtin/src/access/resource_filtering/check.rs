@@ -1,6 +1,6 @@
-//! Warns of patterns that may not mean what their author expects.
+//! Finds patterns that do not mean what their author expects.
 
-use tidegate_model::{Notice, NoticeCode};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity};
 use tidegate_policy::{Placement, StepReport};
 
 use super::config::ResourceFilteringConfig;
@@ -16,36 +16,62 @@ pub(super) fn check_patterns(
         ("blacklist", &config.blacklist, false),
     ] {
         for (index, rule) in rules.iter().enumerate() {
-            if let Some(message) = check(rule.pattern.trim(), admits) {
-                let path = format!("configuration.{list}[{index}].pattern");
-                report
-                    .notices
-                    .push(Notice::new(NoticeCode::InvalidPattern, path, message));
-            }
+            let path = format!("configuration.{list}[{index}].pattern");
+            report
+                .notices
+                .extend(check(rule.pattern.trim(), admits, &path));
         }
     }
 }
 
-fn check(pattern: &str, admits: bool) -> Option<String> {
+fn check(pattern: &str, admits: bool, path: &str) -> Option<Notice> {
     let compiled = AntPattern::path(pattern).ok()?;
     let mut named = variables(pattern).filter(|variable| !variable.starts_with(':'));
     let is_rest = |variable: &&str| {
         variable.starts_with('*') || variable.ends_with(":.*") || variable.ends_with(":.+")
     };
-    let message = if let Some(error) = compiled.error() {
+    // Each of these patterns matches too little, which opens only a blacklist.
+    let severity = if admits {
+        NoticeSeverity::ErrorInV2
+    } else {
+        NoticeSeverity::BlockerInGuard
+    };
+    let notice = |message: String| {
+        Notice::new(NoticeCode::InvalidPattern, path, message).with_severity(severity)
+    };
+    Some(if let Some(error) = compiled.error() {
         let effect = if admits { "nothing" } else { "any segment" };
-        format!("a variable matches {effect}: {error}")
+        notice(format!("a variable matches {effect}: {error}"))
+            .with_severity(NoticeSeverity::ErrorInV2)
     } else if pattern.split('{').skip(1).any(is_expression) {
-        "an expression in a pattern is not evaluated, and matches only its own text".to_owned()
+        let message = "an expression in a pattern is not evaluated, and matches only its own text";
+        notice(message.to_owned())
     } else if let Some(segment) = pattern.split('/').find(|segment| segment.starts_with(':')) {
-        format!("'{segment}' is not a parameter here, and matches only its own text")
+        let message = format!("'{segment}' is not a parameter here, and matches only its own text");
+        notice(message).with_remedy("Write `*` for one segment, and `**` for several.")
     } else if let Some(parent) = pattern.strip_suffix("/.*").or(pattern.strip_suffix("/.+")) {
-        format!(
+        let message = format!(
             "this is not a regular expression, so it needs a segment that starts with a dot; '{parent}/**' matches all below that path"
-        )
+        );
+        let notice = notice(message).with_remedy(format!(
+            "Write `{parent}/**`, or `{parent}/.?*` for the names that start with a dot."
+        ));
+        // These are the usual patterns for hidden files.
+        if parent.is_empty() || parent.ends_with("**") {
+            notice.with_severity(NoticeSeverity::Warning)
+        } else {
+            notice
+        }
     } else {
         let variable = named.find(is_rest)?;
-        format!("'{{{variable}}}' matches one segment, not the rest of the path")
-    };
-    Some(message)
+        let notice = notice(format!(
+            "'{{{variable}}}' matches one segment, not the rest of the path"
+        ));
+        // Before another segment, it can be meant for one.
+        if pattern.ends_with(&format!("{{{variable}}}")) {
+            notice
+        } else {
+            notice.with_severity(NoticeSeverity::ErrorInV2)
+        }
+    })
 }

@@ -41,11 +41,24 @@ impl PolicyKind for SslEnforcement {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(|config, _, report| {
-        if config.requires_client_authentication != Some(true) {
-            report.caller = CallerUse::None;
-        }
-    })];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Deployment(|config| {
+            let is_ignored = config.requires_client_authentication.is_none()
+                && !config.whitelist_client_certificates.is_empty();
+            Vec::from_iter(is_ignored.then(|| {
+                ConfigError::new(
+                    "whitelistClientCertificates",
+                    "a list that is not checked",
+                    "`requiresClientAuthentication: true` beside it",
+                )
+            }))
+        }),
+        Check::Placement(|config, _, report| {
+            if config.requires_client_authentication != Some(true) {
+                report.caller = CallerUse::None;
+            }
+        }),
+    ];
     type Config = SslEnforcementConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -1,6 +1,6 @@
 //! Warns of patterns that do not select what they seem to.
 
-use tidegate_model::{Notice, NoticeCode};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity};
 use tidegate_policy::{Placement, PolicyKind as _, StepReport, read_configuration};
 
 use super::config::{KafkaAclConfig, PatternKind, ResourceConfig, ResourceKind};
@@ -25,7 +25,7 @@ pub(super) fn check(config: &KafkaAclConfig, placement: &Placement<'_>, report: 
                 .notices
                 .extend(broker_name(resource, &mappings).map(|name| {
                     let message = format!("an earlier step has renamed this topic to {name:?}");
-                    Notice::new(NoticeCode::NeverMatches, &path, message).with_remedy(
+                    Notice::new(NoticeCode::NeverMatches, &path, message).with_severity(NoticeSeverity::Warning).with_remedy(
                         "Put `kafka-acl` before `kafka-topic-mapping`, or write that name.",
                     )
                 }));

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tidegate_model::{Notice, NoticeCode, RECORD_ENCRYPTION, api::ApiKind};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity, RECORD_ENCRYPTION, api::ApiKind};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration, Phase,
     Placement, PolicyKind, Protection, Requirements, StepReport,
@@ -63,7 +63,7 @@ fn check(config: &KafkaRecordEncryptionConfig, placement: &Placement<'_>, report
         [_, _, _, .., "keys", _]
     ) {
         let message = "this looks like a path of Vault's API, and not like /PROVIDER/MOUNT/NAME";
-        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.key", message);
+        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.key", message).with_severity(NoticeSeverity::Warning);
         report
             .notices
             .push(notice.with_remedy("Remove `/keys`, unless it is part of the mount."));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tidegate_expression::{Piece, Template};
-use tidegate_model::{Notice, NoticeCode};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity};
 use tidegate_policy::{
     ApiTypes, BindError, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
     Declaration, KafkaConnection, KafkaPolicy, KafkaStep, Phase, Placement, PolicyKind, Protection,
@@ -70,7 +70,7 @@ fn check_placement(
     let mut texts: Vec<&str> = entries.map(|entry| entry.client_address.as_str()).collect();
     if texts.is_empty() {
         let message = "the lists have no address, so they allow every client";
-        let notice = Notice::new(NoticeCode::NoEffect, "configuration.whitelist", message);
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.whitelist", message).with_severity(NoticeSeverity::BlockerInGuard);
         report
             .notices
             .push(notice.with_remedy("List the addresses."));

@@ -3,7 +3,7 @@
 use http::StatusCode;
 use percent_encoding::percent_decode_str;
 use tidegate_expression::{Requirements, Template};
-use tidegate_model::{Notice, NoticeCode, api::Selector};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity, api::Selector};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     Exchange, Failure, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, StepReport,
@@ -92,7 +92,7 @@ fn check_placement(
         let message = "a path that matches no rule gets 400, not the API's backend";
         let remedy =
             "Use flows with a `target`, or give this flow a selector for the paths of the rules.";
-        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.rules", message);
+        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.rules", message).with_severity(NoticeSeverity::Warning);
         report.notices.push(notice.with_remedy(remedy));
     }
 }

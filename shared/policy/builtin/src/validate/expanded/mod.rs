@@ -4,6 +4,7 @@
 //! the findings. A rule therefore holds for a step wherever it is written.
 
 mod audience;
+mod comparisons;
 mod budgets;
 mod conditions;
 mod counters;
@@ -12,7 +13,6 @@ mod encryption;
 mod llm_plans;
 mod organization;
 mod overrides;
-mod plan_names;
 mod record_steps;
 mod renamings;
 mod routes;

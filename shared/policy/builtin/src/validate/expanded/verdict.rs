@@ -8,13 +8,11 @@ use tidegate_model::{
 
 use super::{
     audience,
-    conditions::{
-        constant_comparisons, constant_selections, failing_flow_condition, failing_step_conditions,
-    },
+    comparisons::{self, constant_comparisons, constant_selections},
+    conditions::{failing_flow_condition, failing_step_conditions},
     counters, encryption, llm_plans,
     organization::unprotected,
     overrides::unchecked_methods,
-    plan_names,
     record_steps::{self, RecordStep},
     renamings, routes,
     rules::{Rules, wrong_group},
@@ -23,7 +21,7 @@ use super::{
 };
 use crate::{
     configuration::normalized, routing::shared_policy_group::NoGroups,
-    validate::resources::find_missing,
+    validate::{flows::is_guard, resources::find_missing},
 };
 
 /// The most blockers, and the most notices, in one verdict.
@@ -54,8 +52,6 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
     let mut rules = Rules::new(Some(api), &steps, shared.groups);
     for placed in &steps {
         checked.own.warn(audience::in_step(placed));
-        checked.own.warn(plan_names::in_step(api, placed));
-        checked.own.warn(plan_names::in_flow(api, placed));
         checked.own.warn(routes::in_step(api, placed));
         checked.own.warn(constant_comparisons(Some(api), placed));
         let reference = placed.step.shared_policy_group();
@@ -202,6 +198,7 @@ impl Verdict {
             (format!("the shared policy group {:?}", group.name), false);
         for placed in steps::of_group(group, Some(reference)) {
             rules.charge(placed.step);
+            self.add_comparisons(api, reference, &placed, &document);
             let found = rules.check(&placed);
             if let Some(expected) = found.unmet {
                 self.block(
@@ -215,13 +212,34 @@ impl Verdict {
                 .notices
                 .into_iter()
                 .chain(missing_resources(api, &placed))
-                .chain(plan_names::in_step(api, &placed))
                 .chain(routes::in_step(api, &placed));
             self.warn(notices.map(|notice| moved(notice, &document, &reference.path)));
             is_protective |= found.is_protective;
         }
         if is_protective {
             self.warn(failing_step_conditions(reference).chain(failing_flow_condition(reference)));
+        }
+    }
+
+    /// Adds the comparisons of a group's step that are constant only in this API. The group's own check finds the others.
+    fn add_comparisons(
+        &mut self,
+        api: &Api,
+        reference: &PlacedStep<'_>,
+        placed: &PlacedStep<'_>,
+        document: &str,
+    ) {
+        let general = comparisons::in_step(None, placed);
+        let mut notices = comparisons::in_step(Some(api), placed);
+        notices.retain(|notice| !general.contains(notice));
+        for notice in notices {
+            let notice = moved(notice, document, &reference.path);
+            if is_guard(placed.step) {
+                let expected = format!("a protection that takes effect. {}", notice.remedy);
+                self.block(reference, "policy", &notice.message, &expected);
+            } else {
+                self.warn([notice]);
+            }
         }
     }
 

@@ -9,7 +9,7 @@ use jsonschema::{Draft, Retrieve, Uri};
 use serde_json::Value;
 use tidegate_expression::{Template, Text};
 use tidegate_json::LazyDocument;
-use tidegate_model::{Notice, NoticeCode, document::ignored_schema_keyword};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity, document::ignored_schema_keyword};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     Exchange, Failure, Outcome, Placement, PolicyKind, Progress, Protection, Services, StepReport,
@@ -68,7 +68,7 @@ fn check_keywords(config: &JsonValidationConfig, _: &Placement<'_>, report: &mut
     let schema: Value = serde_json::from_str(&config.schema).unwrap_or_default();
     if let Some(keyword) = ignored_schema_keyword(&schema) {
         let message = format!("'{keyword}' is ignored, because the schema is read as draft 4");
-        let notice = Notice::new(NoticeCode::NoEffect, "configuration.schema", message);
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.schema", message).with_severity(NoticeSeverity::BlockerInGuard);
         report
             .notices
             .push(notice.with_remedy("Name a draft that has the keyword in `$schema`."));

@@ -38,7 +38,7 @@ const HTTP: Template = Template {
         ),
         (
             "response",
-            "{policy: rate-limit, configuration: {rate: {limit: 5}}} \
+            "{policy: mock} \
             | {policy: html-json, configuration: {jsonAttributes: [{jsonName: a, selector: p}]}}",
         ),
     ],
