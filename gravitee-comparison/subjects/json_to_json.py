@@ -53,8 +53,11 @@ def apis() -> Iterator[Api]:
 
 
 def options() -> dict[str, Variant]:
-    types = [JSON, {"Content-Type": "application/hal+JSON; charset=utf-8"}, {"Content-Type": "text/plain"}, {}]
+    types = [JSON, {"Content-Type": "application/hal+JSON; charset=utf-8"}]
     typed = [Case("", "POST", headers, "{}", reply=Reply(404, headers, "{}")) for headers in types]
+    rejected = [Differs(ROW, "status", 404, 415)]
+    others = [{"Content-Type": "text/plain"}, {}]
+    typed += [Case("", "POST", headers, "{}", reply=Reply(404, headers, "{}"), differs=rejected) for headers in others]
     copying = flow(transforming("shift", {"@": "a"}))
     table: dict[str, Variant] = {
         "bodies": (copying, map(post, ("", "{", "null", "[]", '"a"', '{"a":1,"a":2}', "[1.0, 12345678901234567890]"))),

@@ -84,7 +84,8 @@ def apis() -> Iterator[Api]:
         "types": limiting(
             unlimited,
             Case("", "POST", {"Content-Type": "text/xml"}, "<a>"),
-            *(post("<a>", media_type=each) for each in ("text/plain", "application/xml", "application/soap+xml")),
+            post("<a>", stricter, media_type="text/plain"),
+            *(post("<a>", media_type=each) for each in ("application/xml", "application/soap+xml")),
             post("<a>", stricter, media_type="text/xml; charset=utf-8"),
         ),
     }

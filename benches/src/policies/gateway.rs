@@ -141,6 +141,14 @@ fn http_api(index: usize, upstream: SocketAddr, case: &Case, flows: &Value) -> H
             let configuration = json!({"target": format!("{}/json", api.target)});
             api.retype("mcp-proxy", &configuration);
         }
+        // The step needs a gRPC endpoint, although it passes these requests to the primary one.
+        _ if case.policy == "grpc-web" => {
+            let configuration = json!({"target": "grpc://127.0.0.1:1"});
+            let spare = json!({"name": "grpc", "type": "http-proxy", "secondary": true, "configuration": configuration});
+            if let Value::Array(endpoints) = &mut api.endpoint_groups[0].endpoints {
+                endpoints.push(spare);
+            }
+        }
         _ => {}
     }
     api

@@ -24,6 +24,8 @@ pub struct MessageRequest {
     pub flows: MessageFlows,
     /// Names the consumer group or the queue. Requests with the same one share the messages.
     pub client_identifier: String,
+    /// Whether no later request can have that identifier.
+    pub is_transient: bool,
     /// Resolves when a stream must end.
     pub closing: LocalBoxFuture<'static, CloseReason>,
     /// For a WebSocket: resolves when `closing` would, but not for a deployment or a drain.

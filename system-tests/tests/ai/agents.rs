@@ -36,7 +36,7 @@ fn spend(budget: &Budget, ignores_abort: bool, seeds: u32) -> anyhow::Result<()>
     let endpoints = accounts.map(|(account, provider, model)| {
         json!({"provider": provider, "target": url(&server, account), "models": [{
             "name": model, "contextWindow": WINDOW, "maxOutputTokens": 64_000,
-            "inputPrice": MONEY.weights[0], "outputPrice": MONEY.weights[1],
+            "inputPrice": MONEY.weights[0], "outputPrice": MONEY.weights[1], "cacheWritePrice": MONEY.weights[0],
         }]})
     });
     let limit = json!({"maxServerToolCalls": 0, "rate": {

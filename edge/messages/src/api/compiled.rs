@@ -66,6 +66,12 @@ impl MessageApi {
         self.entrypoints.select(request)
     }
 
+    /// Whether users, and anonymous streams, each get all messages at this entrypoint.
+    pub fn separates_callers(&self, entrypoint: &EntrypointInfo) -> bool {
+        let compiled = self.entrypoints.get(entrypoint);
+        compiled.is_some_and(|compiled| compiled.separates_callers)
+    }
+
     /// Whether it has an endpoint to read from. Those of other tenants do not count.
     pub fn can_subscribe(&self) -> bool {
         self.endpoints.supports(Operation::Subscribe)

@@ -55,7 +55,15 @@ static KINDS: [(EntrypointInfo, Matches); 4] = [
 
 /// The entrypoints of an API, by type.
 #[derive(Debug)]
-pub(crate) struct Entrypoints(Vec<(String, MessageEntrypoint, Qos)>);
+pub(crate) struct Entrypoints(Vec<CompiledEntrypoint>);
+
+#[derive(Debug)]
+pub(crate) struct CompiledEntrypoint {
+    kind: String,
+    pub(crate) configuration: MessageEntrypoint,
+    pub(crate) qos: Qos,
+    pub(crate) separates_callers: bool,
+}
 
 impl Entrypoints {
     pub(crate) fn compile(listeners: &[Listener]) -> Result<Self, ApiRejection> {
@@ -69,7 +77,12 @@ impl Entrypoints {
                 let configuration = entrypoint.message_configuration(&format!(
                     "listeners[{index}].entrypoints[{position}]"
                 ))?;
-                compiled.push((entrypoint.kind.clone(), configuration, entrypoint.qos));
+                compiled.push(CompiledEntrypoint {
+                    kind: entrypoint.kind.clone(),
+                    configuration,
+                    qos: entrypoint.qos,
+                    separates_callers: entrypoint.separates_callers,
+                });
             }
         }
         Ok(Self(compiled))
@@ -82,10 +95,7 @@ impl Entrypoints {
             .map(|(info, _)| info)
     }
 
-    pub(crate) fn get(&self, info: &EntrypointInfo) -> Option<(MessageEntrypoint, Qos)> {
-        self.0
-            .iter()
-            .find(|(kind, ..)| kind == info.id)
-            .map(|(_, configuration, qos)| (*configuration, *qos))
+    pub(crate) fn get(&self, info: &EntrypointInfo) -> Option<&CompiledEntrypoint> {
+        self.0.iter().find(|entrypoint| entrypoint.kind == info.id)
     }
 }

@@ -3,7 +3,7 @@
 use std::rc::Rc;
 
 use http::StatusCode;
-use tidegate_model::api::MessageEntrypoint;
+use tidegate_model::api::{MessageEntrypoint, Qos};
 use tidegate_policy::{Exchange, Failure};
 
 use super::{http_get, http_post, sse, websocket};
@@ -17,7 +17,13 @@ pub(crate) async fn serve(
     let selected = exchange
         .entrypoint
         .and_then(|info| request.api.entrypoints.get(info));
-    let (entrypoint, qos) = selected.ok_or_else(|| Failure::new(StatusCode::NOT_FOUND))?;
+    let selected = selected.ok_or_else(|| Failure::new(StatusCode::NOT_FOUND))?;
+    let entrypoint = selected.configuration;
+    // A broker would keep messages for a client that cannot return. At a strict QoS it returns by its cursor.
+    let qos = match selected.qos {
+        Qos::Auto if request.is_transient => Qos::None,
+        configured => configured,
+    };
     // Subscribing is boxed, to keep the future of a POST small.
     match entrypoint {
         MessageEntrypoint::HttpPost {

@@ -59,6 +59,7 @@ pub(crate) fn compare(before: &Api, after: &Api) -> Vec<Finding> {
             }
         }
     }
+    found.extend(regrouped(before, after));
     if before.signs_ids() && !after.signs_ids() {
         let clause = "the IDs of stored responses and tasks are no longer bound to their callers";
         found.push(
@@ -66,6 +67,24 @@ pub(crate) fn compare(before: &Api, after: &Api) -> Vec<Finding> {
         );
     }
     found
+}
+
+/// Finds an entrypoint whose subscribers get other consumer groups, which do not know how far they have read.
+fn regrouped(before: &Api, after: &Api) -> Option<Finding> {
+    let entrypoints = |api: &Api| -> BTreeSet<(String, bool)> {
+        let all = api.listeners.iter().flat_map(Listener::entrypoints);
+        all.map(|entrypoint| (entrypoint.kind.clone(), entrypoint.separates_callers))
+            .collect()
+    };
+    let old = entrypoints(before);
+    let (kind, separates) = entrypoints(after)
+        .into_iter()
+        .find(|(kind, separates)| old.contains(&(kind.clone(), !separates)))?;
+    let clause = format!(
+        "users and keyless streams of {kind} lose their positions, unless `separateCallers` stays {}",
+        !separates
+    );
+    Some(Finding::new(FindingKind::ClusterChanges, Subject::Api, &clause).breaking(true))
 }
 
 /// Compares the audiences that the tokens of MCP clients must have.

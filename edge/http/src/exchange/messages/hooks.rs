@@ -10,7 +10,7 @@ use tidegate_edge_messages::{
 use tidegate_model::api::{HTTP_POST, SSE, WEBSOCKET};
 use tidegate_policy::{Exchange, ExchangeRequest, Failure};
 
-use super::watch::StreamWatch;
+use super::{subscriber::Subscriber, watch::StreamWatch};
 use crate::exchange::{
     call::{Transfer, failover},
     client::{CLIENT_IDENTIFIER, combined, from_query},
@@ -26,7 +26,8 @@ const CLIENT_IDENTIFIER_BYTES_MAX: usize = 200;
 pub(in crate::exchange) struct Messages<'s> {
     api: &'s Arc<MessageApi>,
     flows: MessageFlows,
-    client_identifier: String,
+    is_keyless: bool,
+    subscriber: Subscriber,
 }
 
 impl<'s> Protocol<'s> for Messages<'s> {
@@ -43,8 +44,9 @@ impl<'s> Protocol<'s> for Messages<'s> {
         &mut self,
         exchange: &mut Exchange,
         _: &mut Transfer<'s>,
-        _: Admitted<'s>,
+        admitted: Admitted<'s>,
     ) -> Result<(), Interruption> {
+        self.is_keyless = admitted.plan.security.is_anonymous();
         exchange.entrypoint.map(|_| ()).ok_or_else(no_entrypoint)
     }
 
@@ -54,11 +56,8 @@ impl<'s> Protocol<'s> for Messages<'s> {
         computed: HeaderValue,
         _: &HeaderValue,
     ) -> HeaderValue {
-        let supplied = request.headers.find_value(&CLIENT_IDENTIFIER);
-        let supplied = supplied.filter(|value| !value.is_empty());
-        let supplied = supplied.or_else(|| from_query(&request.query));
         // The client chooses its transaction ID, and with it could name the consumer group of another.
-        combined(supplied, computed, None)
+        combined(supplied_identifier(request), computed, None)
     }
 
     fn prepare_call<'a>(
@@ -71,13 +70,13 @@ impl<'s> Protocol<'s> for Messages<'s> {
         Some(Box::pin(async move {
             entered.require_match()?;
             let identifier = transfer.client_identifier.as_ref();
-            self.client_identifier = identifier
+            self.subscriber = identifier
                 .and_then(|identifier| identifier.to_str().ok())
-                .filter(|identifier| identifier.len() <= CLIENT_IDENTIFIER_BYTES_MAX)
+                .map(|identifier| self.subscriber_of(exchange, identifier))
+                .filter(|subscriber| subscriber.identifier.len() <= CLIENT_IDENTIFIER_BYTES_MAX)
                 .ok_or_else(|| {
                     failure(StatusCode::BAD_REQUEST, INVALID_CLIENT_IDENTIFIER, INVALID)
-                })?
-                .to_owned();
+                })?;
             self.flows = message_flows(entered);
             if is_at(exchange, HTTP_POST) {
                 transfer.buffer_request(exchange).await?;
@@ -127,7 +126,24 @@ impl<'s> Messages<'s> {
         Self {
             api,
             flows: MessageFlows::default(),
-            client_identifier: String::new(),
+            is_keyless: false,
+            subscriber: Subscriber::default(),
+        }
+    }
+
+    fn subscriber_of(&self, exchange: &Exchange, client_identifier: &str) -> Subscriber {
+        let entrypoint = exchange.entrypoint;
+        if !entrypoint.is_some_and(|entrypoint| self.api.separates_callers(entrypoint)) {
+            return Subscriber::shared(client_identifier);
+        }
+        if let Some(user) = exchange.users().next() {
+            return Subscriber::of_user(client_identifier, &user);
+        }
+        let is_stream = is_at(exchange, SSE) || is_at(exchange, WEBSOCKET);
+        if self.is_keyless && is_stream && supplied_identifier(&exchange.request).is_none() {
+            Subscriber::transient()
+        } else {
+            Subscriber::shared(client_identifier)
         }
     }
 
@@ -146,7 +162,8 @@ impl<'s> Messages<'s> {
         let request = MessageRequest {
             api: Arc::clone(self.api),
             flows: self.flows.clone(),
-            client_identifier: self.client_identifier.clone(),
+            client_identifier: self.subscriber.identifier.clone(),
+            is_transient: self.subscriber.is_transient,
             closing: if is_at(exchange, HTTP_POST) {
                 Box::pin(std::future::pending())
             } else {
@@ -172,6 +189,14 @@ impl<'s> Messages<'s> {
 
 pub(in crate::exchange) fn message_flows(entered: &EnteredFlows<'_>) -> MessageFlows {
     MessageFlows::new(entered.platform, entered.plan, entered.api)
+}
+
+fn supplied_identifier(request: &ExchangeRequest) -> Option<HeaderValue> {
+    let supplied = request.headers.find_value(&CLIENT_IDENTIFIER);
+    let is_given = |value: &HeaderValue| !value.is_empty();
+    supplied
+        .filter(is_given)
+        .or_else(|| from_query(&request.query).filter(is_given))
 }
 
 fn is_at(exchange: &Exchange, entrypoint: &str) -> bool {

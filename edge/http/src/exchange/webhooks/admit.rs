@@ -85,6 +85,7 @@ pub(super) async fn admit(
         api: Arc::clone(&task.api),
         flows,
         client_identifier: subscription.id.as_str().to_owned(),
+        is_transient: false,
         closing: Box::pin(std::future::pending()),
         revoked: None,
         newer_info: newer_info.clone(),

@@ -105,7 +105,7 @@ impl ApiType {
             }
             Self::Llm => {
                 address["models"] =
-                    json!([{"name": "m", "inputPrice": 1, "outputPrice": 50}, {"name": "other"}]);
+                    json!([{"name": "m", "inputPrice": 1, "outputPrice": 50}, {"name": "other", "inputPrice": 1, "outputPrice": 50}]);
                 ("llm-proxy", "llm-proxy", signing("llm-proxy"))
             }
             Self::Mcp => ("mcp-proxy", "mcp-proxy", signing("mcp-proxy")),

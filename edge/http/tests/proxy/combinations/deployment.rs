@@ -114,6 +114,12 @@ impl<'a> Deployment<'a> {
             .api_type
             .definition(&example.mocks.endpoint.url(), input);
         let (mut api, mut asset) = (patched(&api, &inputs.api), None);
+        // The step needs a gRPC endpoint, although it passes the requests of these tests to the first group.
+        if step["policy"] == "grpc-web" && api["type"] == "proxy" {
+            let endpoint = json!({"name": "rpc", "type": "http-proxy", "configuration": {"target": "grpc://127.0.0.1:1"}});
+            let groups = api["endpointGroups"].as_array_mut().unwrap();
+            groups.push(json!({"name": "grpc", "type": "http-proxy", "endpoints": [endpoint]}));
+        }
         match case.place {
             Place::Api => api["flows"] = flows(step),
             Place::Plan => api["plans"][0]["flows"] = flows(step),

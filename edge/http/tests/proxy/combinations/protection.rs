@@ -94,10 +94,7 @@ fn gaps(example: &Example) -> Vec<String> {
         }
         if inputs.never_forwards.is_none() {
             let outcome = run(&inputs.good);
-            if !outcome.is_forwarded
-                && is_carried(&inputs.good)
-                && !has_warning(NoticeCode::UnknownCaller)
-            {
+            if !outcome.is_forwarded && is_carried(&inputs.good) {
                 faults.push(format!(
                     "{case}: the good request is denied\n{:?}",
                     outcome.transcript

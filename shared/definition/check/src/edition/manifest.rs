@@ -13,6 +13,7 @@ use tidegate_model::{
 };
 
 use super::{
+    counters,
     defaults::write_defaults_at,
     expansion::Expansion,
     inference::complete_selectors,
@@ -80,6 +81,7 @@ pub(super) fn read(
     let mut invalid = document
         .as_ref()
         .map_or_else(Vec::clone, strictness::violations);
+    invalid.extend(document.iter().flat_map(counters::violations));
     for violation in &mut invalid {
         if let Some(name) = names.suggestions.get(&violation.path) {
             violation.expected = format!("{} (did you mean `{name}`?)", violation.expected);

@@ -111,6 +111,8 @@ pub struct Entrypoint {
     pub kind: String,
     /// The delivery guarantee of message APIs.
     pub qos: Qos,
+    /// Whether users, and anonymous streams, each get all messages.
+    pub separates_callers: bool,
     /// The endpoint or group that takes messages which cannot be delivered.
     pub dead_letter_endpoint: Option<String>,
     /// The failures after which they go there, unchecked; null if it is absent.
@@ -322,6 +324,7 @@ impl Entrypoint {
         Some(Self {
             kind: at.required_text(&entrypoint::r#type, limits::NAME),
             qos: at.label(&entrypoint::qos, Qos::default()),
+            separates_callers: at.is_set(entrypoint::separateCallers),
             dead_letter_on: dead_letter
                 .as_ref()
                 .map_or(Value::Null, |dlq| dlq.value()["on"].clone()),

@@ -20,7 +20,7 @@ pub(crate) struct CompiledCall {
     url: Template,
     headers: Box<[CompiledHeader]>,
     body: Option<Template>,
-    escape_values: Option<bool>,
+    escape_values: bool,
     options: Arc<CallOptions>,
 }
 
@@ -31,7 +31,7 @@ pub(crate) struct CallConfig<'c> {
     pub(crate) url: &'c str,
     pub(crate) headers: &'c [HeaderConfig],
     pub(crate) body: Option<&'c str>,
-    pub(crate) escape_values: Option<bool>,
+    pub(crate) escape_values: bool,
     pub(crate) options: CallOptions,
 }
 

@@ -4,7 +4,7 @@ use tidegate_model::{Asset, Notice, Violation, api::ApiKind};
 
 use super::{
     deployability::{undeployable_flow, undeployable_steps},
-    expanded::check_alone,
+    expanded::{check_alone, steps_without_caller},
     findings::Findings,
 };
 use crate::routing::shared_policy_group::phase_of;
@@ -48,6 +48,7 @@ pub fn undeployable_asset(asset: &Asset) -> Vec<Violation> {
             for (index, flow) in flows.filter(|(_, flow)| flow.enabled) {
                 undeployable_flow(flow, &format!("flows[{index}]"), false, &mut violations);
             }
+            violations.extend(steps_without_caller(organization));
         }
         Asset::Dictionary(_) => {}
     }

@@ -83,6 +83,9 @@ object! {
         r#type: Words(&[HTTP_PROXY, TCP_PROXY, NATIVE_KAFKA, HTTP_GET, HTTP_POST, SSE, WEBSOCKET, WEBHOOK, LLM_PROXY, MCP_PROXY, MCP]).required(),
         /// The delivery guarantee of a message API.
         qos: choice::<Qos>().applies(&[IN_MESSAGE_APIS]),
+        /// Whether each user of a subscription gets all messages, and a keyless stream without a client identifier has no durable
+        /// position. Otherwise those of one subscription or address divide the messages. A change starts new consumer groups.
+        separateCallers: flag(false).safe_default(DefaultValue::Flag(true)).since(9).applies(&[With("type", &[HTTP_GET, SSE, WEBSOCKET])]),
         /// Where messages go that cannot be delivered.
         dlq: dead_letters::SHAPE.applies(&[With("type", &[WEBHOOK])]),
         /// The settings of that type.

@@ -41,10 +41,11 @@ pub struct AwsLambdaConfig {
     /// Payload for the function, with expressions.
     pub payload: Option<String>,
     /// Whether the values of expressions in `payload` are escaped for JSON.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<bool>")]
     #[schemars(extend("x-v2-default" = true, "x-since" = 9, "x-access-neutral" = true))]
     #[schemars(extend("x-applies" = {"with": "payload", "expression": true}))]
-    pub escape_values: Option<bool>,
+    pub escape_values: bool,
     /// Attributes to set; their expressions see `#lambdaResponse`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<VariableConfig>>")]

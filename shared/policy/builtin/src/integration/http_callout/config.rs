@@ -35,9 +35,11 @@ pub struct HttpCalloutConfig {
     #[schemars(extend("x-secret-references" = true))]
     pub body: Option<String>,
     /// Whether the values of expressions in `body` are escaped for JSON, XML or a form.
+    #[serde(deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<bool>")]
     #[schemars(extend("x-v2-default" = true, "x-since" = 9, "x-access-neutral" = true))]
     #[schemars(extend("x-applies" = {"with": "body", "expression": true}))]
-    pub escape_values: Option<bool>,
+    pub escape_values: bool,
     /// Whether the exchange continues without waiting for the response.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<bool>")]

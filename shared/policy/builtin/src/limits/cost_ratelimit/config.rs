@@ -44,8 +44,12 @@ pub struct CostRatelimitConfig {
     /// The tokens reserved for what the provider adds to every prompt.
     #[schemars(extend("default" = OVERHEAD_TOKENS))]
     pub prompt_overhead_tokens: Option<u32>,
-    /// The most calls of tools that the provider may run for one request; 0 forbids such tools. Without it, their tokens are estimated.
+    /// The most calls of tools that the provider may run for one request; 0 forbids such tools.
     pub max_server_tool_calls: Option<u32>,
+    /// Whether such tools are served without `maxServerToolCalls`. Their tokens are then estimated, so the budget can be overspent.
+    #[schemars(extend("default" = true, "x-safe-default" = false, "x-since" = 9))]
+    #[schemars(extend("x-v2-unless" = ["maxServerToolCalls"]))]
+    pub estimate_server_tools: Option<bool>,
     /// Gravitee's equivalent of `onUnreachable` and `mode`.
     #[schemars(extend("default" = "BLOCK_ON_INTERNAL_ERROR"))]
     pub strategy: Option<Strategy>,
@@ -64,6 +68,7 @@ impl From<CostRatelimitConfig> for TokenRatelimitConfig {
             unbounded_input_tokens: config.unbounded_input_tokens,
             prompt_overhead_tokens: config.prompt_overhead_tokens,
             max_server_tool_calls: config.max_server_tool_calls,
+            estimate_server_tools: config.estimate_server_tools,
             strategy: config.strategy,
             mode: config.mode,
             on_unreachable: config.on_unreachable,

@@ -1,10 +1,7 @@
 //! Declares the `cost-ratelimit` policy, which reserves as `token-ratelimit` does.
 
 use http::HeaderName;
-use tidegate_model::{
-    Notice, NoticeCode,
-    money::{COUNTER_SUFFIX, Millionths},
-};
+use tidegate_model::money::{COUNTER_SUFFIX, Millionths};
 use tidegate_policy::{
     BudgetUnit, Check, CompileContext, Compiled, ConfigError, Declaration, Placement, PolicyKind,
     StepReport,
@@ -58,6 +55,7 @@ impl PolicyKind for CostRatelimit {
                 "millionths of the currency",
             )]
         }),
+        Check::Deployment(limit_in_whole_units),
         Check::Placement(check_placement),
     ];
     type Config = CostRatelimitConfig;
@@ -80,13 +78,14 @@ fn check_placement(
     report: &mut StepReport,
 ) {
     MONEY.check(&config.clone().into(), placement, report);
-    if let Some(limit @ 1..PLAUSIBLE_LIMIT_MIN) = config.rate.limit {
-        let amount = Millionths(limit.unsigned_abs());
-        let message = format!("the limit is in millionths, so {limit} is a budget of {amount}");
-        report.notices.push(Notice::new(
-            NoticeCode::BudgetTooSmall,
-            "configuration.rate.limit",
-            message,
-        ));
-    }
+}
+
+fn limit_in_whole_units(config: &CostRatelimitConfig) -> Vec<ConfigError> {
+    let Some(limit @ 1..PLAUSIBLE_LIMIT_MIN) = config.rate.limit else {
+        return Vec::new();
+    };
+    let amount = Millionths(limit.unsigned_abs());
+    let found = format!("{limit}, which is a budget of {amount}");
+    let expected = format!("at least {PLAUSIBLE_LIMIT_MIN} millionths: write {limit}000000 for {limit}.00");
+    vec![ConfigError::new("rate.limit", found, expected)]
 }

@@ -1,6 +1,8 @@
 use serde_json::json;
-use tidegate_policy::{AiCall, BudgetUnit, LlmCall, Phase, Placement};
+use tidegate_policy::{AiCall, BudgetUnit, LlmCall, Phase};
 
+use super::config::CostRatelimitConfig;
+use crate::limits::token_ratelimit::TokenRatelimitConfig;
 use crate::testing::{compile_error, example, exchange, run};
 
 #[test]
@@ -29,10 +31,23 @@ fn a_limit_that_edges_cannot_count_is_rejected() {
 }
 
 #[test]
-fn a_limit_in_whole_units_gets_a_warning() {
+fn a_limit_in_whole_units_is_not_deployed() {
     let policy = crate::find("cost-ratelimit").unwrap();
-    for (limit, warnings) in [(0, 0), (50, 1), (9999, 1), (10_000, 0)] {
-        let report = policy.check(&json!({"rate": {"limit": limit}}), &Placement::default());
-        assert_eq!(report.notices.len(), warnings, "{limit}");
+    for (limit, count) in [(0, 0), (50, 1), (9999, 1), (10_000, 0)] {
+        let blockers = policy.blockers(&json!({"rate": {"limit": limit}}));
+        assert_eq!(blockers.len(), count, "{limit}");
+    }
+}
+
+#[test]
+fn server_tools_are_forbidden_unless_they_are_limited_or_estimated() {
+    for (mut settings, expected) in [
+        (json!({"estimateServerTools": false}), Some(0)),
+        (json!({"estimateServerTools": false, "maxServerToolCalls": 2}), Some(2)),
+        (json!({"estimateServerTools": true}), None),
+    ] {
+        settings["rate"] = json!({"limit": 10_000});
+        let config: CostRatelimitConfig = serde_json::from_value(settings).unwrap();
+        assert_eq!(TokenRatelimitConfig::from(config).server_tool_calls(), expected);
     }
 }

@@ -65,13 +65,6 @@ impl BudgetKind {
         let key = config.rate.key.as_deref().unwrap_or_default();
         report.budget = Some(BudgetInfo {
             unit: self.unit,
-            limit: config
-                .rate
-                .limit
-                .filter(|limit| *limit > 0)
-                .map(i64::unsigned_abs),
-            server_tool_calls: config.max_server_tool_calls,
-            is_strict: config.sharing().is_strict(),
             is_renewable: (config.rate.per == Per::Subscription
                 && (!config.rate.use_key_only || key.trim().is_empty()))
                 || (key.contains('#') && RENEWABLE_VALUES.iter().any(|name| key.contains(name))),
@@ -199,7 +192,7 @@ impl TokenBudget for Budget {
                 .unwrap_or(OVERHEAD_TOKENS)
                 .into(),
             opaque_tokens: context.max(unbounded_tokens),
-            server_tool_calls: config.max_server_tool_calls.map(u64::from),
+            server_tool_calls: config.server_tool_calls().map(u64::from),
         }
     }
 

@@ -49,8 +49,12 @@ pub struct TokenRatelimitConfig {
     /// The tokens reserved for what the provider adds to every prompt.
     #[schemars(extend("default" = OVERHEAD_TOKENS))]
     pub prompt_overhead_tokens: Option<u32>,
-    /// The most calls of tools that the provider may run for one request; 0 forbids such tools. Without it, their tokens are estimated.
+    /// The most calls of tools that the provider may run for one request; 0 forbids such tools.
     pub max_server_tool_calls: Option<u32>,
+    /// Whether such tools are served without `maxServerToolCalls`. Their tokens are then estimated, so the budget can be overspent.
+    #[schemars(extend("default" = true, "x-safe-default" = false, "x-since" = 9))]
+    #[schemars(extend("x-v2-unless" = ["maxServerToolCalls"]))]
+    pub estimate_server_tools: Option<bool>,
     /// Gravitee's equivalent of `onUnreachable` and `mode`.
     #[schemars(extend("default" = "BLOCK_ON_INTERNAL_ERROR"))]
     pub strategy: Option<Strategy>,
@@ -61,6 +65,12 @@ pub struct TokenRatelimitConfig {
 }
 
 impl TokenRatelimitConfig {
+    /// Returns the most calls of the provider's tools in one request; `None` if their tokens are estimated.
+    pub(crate) fn server_tool_calls(&self) -> Option<u32> {
+        let are_forbidden = self.estimate_server_tools == Some(false);
+        self.max_server_tool_calls.or(are_forbidden.then_some(0))
+    }
+
     pub(crate) fn sharing(&self) -> SharingConfig {
         SharingConfig {
             mode: self.mode,

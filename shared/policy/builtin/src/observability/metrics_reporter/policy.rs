@@ -41,7 +41,7 @@ impl PolicyKind for MetricsReporter {
             url: &config.url,
             headers: &config.headers,
             body: None,
-            escape_values: None,
+            escape_values: false,
             options: CallOptions {
                 use_system_proxy: config.use_system_proxy == Some(true),
                 ..CallOptions::default()

@@ -34,7 +34,9 @@ pub struct MockConfig {
     #[schemars(extend("x-access-neutral" = true))]
     pub content: Option<String>,
     /// Whether the values of expressions in `content` are escaped for JSON, XML or a form.
+    #[serde(deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<bool>")]
     #[schemars(extend("x-v2-default" = true, "x-since" = 9, "x-access-neutral" = true))]
     #[schemars(extend("x-applies" = {"with": "content", "expression": true}))]
-    pub escape_values: Option<bool>,
+    pub escape_values: bool,
 }

@@ -70,7 +70,7 @@ struct MockResponder {
     status: StatusCode,
     headers: Box<[CompiledHeader]>,
     content: Content,
-    escape_values: Option<bool>,
+    escape_values: bool,
     needs: Requirements,
 }
 

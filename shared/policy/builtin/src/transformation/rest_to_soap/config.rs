@@ -13,10 +13,11 @@ pub struct RestToSoapConfig {
     #[schemars(extend("contentMediaType" = "application/xml"))]
     pub envelope: String,
     /// Whether the values of expressions in `envelope` are escaped for XML.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<bool>")]
     #[schemars(extend("x-v2-default" = true, "x-since" = 9))]
     #[schemars(extend("x-applies" = {"with": "envelope", "expression": true}))]
-    pub escape_values: Option<bool>,
+    pub escape_values: bool,
     /// Value of the `SOAPAction` header. By default, the header is omitted.
     #[serde(default)]
     pub soap_action: Option<String>,

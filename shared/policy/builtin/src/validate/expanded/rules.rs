@@ -6,23 +6,26 @@ use std::{
 };
 
 use tidegate_model::{
-    Notice, NoticeCode,
+    Notice,
     api::{Api, ApiKind, Flow, HTTP_GET, Listener, Qos, Step},
     asset::SharedPolicyGroup,
 };
-use tidegate_policy::{ApiTypes, CallerUse, Phase, Placement, Protection};
+use tidegate_policy::{ApiTypes, BudgetUnit, Phase, Placement, PolicyKind as _};
 
 use super::{
-    budgets::ModelGaps,
+    budgets::missing_price,
     conditions::failing_step_conditions,
     decoding::Decoding,
+    grpc_targets::{NEEDS_GRPC, has_only_http1},
     steps::{Owner, PlacedStep, enabled},
     tool_calls::skipped_for_tools,
 };
 use crate::{
+    access::llm_acl::LlmAcl,
     configuration::normalized,
     registry::find,
     routing::shared_policy_group::{PolicyGroups, phase_of},
+    transformation::grpc_web::GrpcWeb,
     validate::flows::NEEDS_MCP,
 };
 
@@ -38,10 +41,11 @@ pub(super) struct Rules<'a> {
     /// The MCP path, if the API serves its operations as tools.
     tools_path: Option<String>,
     flows_by_policy: HashMap<&'a str, Vec<&'a Flow>>,
-    /// Whether an earlier step may have authenticated a user.
-    has_user: bool,
     pub(super) decoding: Decoding,
-    model_gaps: Option<ModelGaps>,
+    /// What a budget of money needs from the API's models.
+    missing_price: Option<String>,
+    /// Whether a step makes gRPC calls that no endpoint can take.
+    lacks_grpc_target: bool,
     work: usize,
 }
 
@@ -49,7 +53,7 @@ pub(super) struct Rules<'a> {
 #[derive(Default)]
 pub(super) struct StepFindings {
     /// What is expected instead, if the step cannot work in its place.
-    pub(super) unmet: Option<&'static str>,
+    pub(super) unmet: Option<String>,
     pub(super) notices: Vec<Notice>,
     /// Whether skipping the step would open the API.
     pub(super) is_protective: bool,
@@ -82,6 +86,11 @@ impl<'a> Rules<'a> {
         }
         let listeners = api.into_iter().flat_map(|api| &api.listeners);
         let mcp = api.and_then(Api::mcp);
+        let mut references = steps.iter().filter_map(|placed| placed.step.shared_policy_group());
+        let may_exclude_models = flows_by_policy.contains_key(LlmAcl::NAME)
+            || references.any(|name| groups.find(name).is_none());
+        let lacks_grpc_target =
+            flows_by_policy.contains_key(GrpcWeb::NAME) && api.is_some_and(has_only_http1);
         Self {
             api: api.map(|api| api.kind),
             has_mcp: mcp.is_some(),
@@ -93,9 +102,9 @@ impl<'a> Rules<'a> {
                 .filter(|mcp| !mcp.tools.is_empty() && !mcp.path.is_empty())
                 .map(|mcp| mcp.path),
             flows_by_policy,
-            has_user: false,
             decoding: Decoding::new(api),
-            model_gaps: api.and_then(ModelGaps::of),
+            missing_price: api.and_then(|api| missing_price(api, may_exclude_models)),
+            lacks_grpc_target,
             work: 0,
         }
     }
@@ -125,13 +134,14 @@ impl<'a> Rules<'a> {
         let runs = declaration.phases.contains(&placed.phase);
         let wrong_type = self.wrong_type(declaration.api_types, runs);
         if wrong_type.is_some() || !runs {
-            found.unmet = wrong_type.filter(|_| !takes_any_type(placed));
+            found.unmet = wrong_type.filter(|_| !takes_any_type(placed)).map(str::to_owned);
             return found;
         }
         let placement = self.placement(placed);
         let configuration = normalized(&placed.step.configuration).unwrap_or_default();
         let report = policy.check(&configuration, &placement);
-        (found.unmet, found.notices) = (report.unmet, report.notices);
+        found.unmet = report.unmet.map(str::to_owned);
+        found.notices = report.notices;
         for notice in &mut found.notices {
             notice.path = format!("{}.{}", placed.path, notice.path);
         }
@@ -144,22 +154,17 @@ impl<'a> Rules<'a> {
         if let Some(part) = report.decodes {
             self.decoding.add(placed, part);
         }
-        if let (Some(budget), Some(gaps)) = (report.budget, &self.model_gaps) {
-            found.notices.extend(gaps.notices(budget, &placed.path));
+        if report.budget.is_some_and(|budget| budget.unit == BudgetUnit::Money) {
+            found.unmet = found.unmet.or_else(|| self.missing_price.clone());
+        }
+        // The organisation's step is meant for those of its APIs that speak gRPC.
+        if self.lacks_grpc_target && policy.name() == GrpcWeb::NAME && !takes_any_type(placed) {
+            found.unmet.get_or_insert_with(|| NEEDS_GRPC.to_owned());
         }
         if let Some(path) = &self.tools_path {
             found
                 .notices
                 .extend(skipped_for_tools(placed, &configuration, path));
-        }
-        if placed.owner == Owner::Organization && placed.phase == Phase::Request {
-            found
-                .notices
-                .extend(self.unknown_caller(placed, report.caller));
-            self.has_user |= matches!(
-                report.caller,
-                CallerUse::Establishes | CallerUse::EstablishesUnnamed
-            ) || declaration.protection == Protection::Custom;
         }
         // A Kafka step is never skipped because its condition fails.
         found.is_protective = report.protection.is_protective()
@@ -205,42 +210,6 @@ impl<'a> Rules<'a> {
             (ApiTypes::Message, _) => runs.then_some("an API of type message"),
             (ApiTypes::Llm, _) => runs.then_some("an API of type llm-proxy"),
             (ApiTypes::Mcp, _) => (runs && !self.has_mcp).then_some(NEEDS_MCP),
-        }
-    }
-
-    /// Warns of a step that needs the caller, and runs before the plans.
-    fn unknown_caller(&self, placed: &PlacedStep<'_>, caller: CallerUse) -> Option<Notice> {
-        let (step, path) = (placed.step, &placed.path);
-        let notice = |consequence| {
-            let message =
-                format!("no caller is known in the organisation's flows, so {consequence}");
-            Notice::new(NoticeCode::UnknownCaller, path, message)
-        };
-        let expressions =
-            step.configuration.to_string() + step.condition.as_deref().unwrap_or_default();
-        let values_of_plans = [
-            "#subscription",
-            "attributes['application']",
-            "attributes['plan']",
-            "attributes['user-id']",
-        ];
-        match caller {
-            CallerUse::NeedsSubscription => Some(
-                notice("all subscriptions of an API share one counter")
-                    .with_remedy("Move the step to a plan or an API, or give its counter a `key`."),
-            ),
-            CallerUse::NeedsUser if !self.has_user => {
-                Some(notice("the step rejects every request"))
-            }
-            _ if values_of_plans
-                .iter()
-                .any(|name| expressions.contains(name)) =>
-            {
-                Some(notice(
-                    "the step's expressions see no plan, subscription or application",
-                ))
-            }
-            _ => None,
         }
     }
 }

@@ -120,9 +120,9 @@ fn a_step_has_the_same_findings_inline_and_in_a_group() {
     }
 }
 
-/// Checks how the only warning of a budget ends, inline and in a group; empty for none.
+/// Checks how the only blocker of a budget begins, inline and in a group; empty for none.
 #[track_caller]
-fn check_budget(policy: &str, settings: &Value, model: &Value, expected: &str) {
+fn check_budget(policy: &str, model: &Value, expected: &str) {
     let patched = |mut base: Value, patch: &Value| {
         let fields = base.as_object_mut().unwrap();
         fields.extend(patch.as_object().unwrap().clone());
@@ -139,70 +139,27 @@ fn check_budget(policy: &str, settings: &Value, model: &Value, expected: &str) {
                                 "endpoints": [{"name": "e", "type": "llm-proxy", "configuration": configuration}]}],
         })).unwrap()
     };
-    let budget = step(
-        policy,
-        &patched(
-            json!({"rate": {"limit": 10_000}, "maxServerToolCalls": 0}),
-            settings,
-        ),
-    );
-    for found in [
-        check_expanded(&with(&budget), SharedFlows::NONE)
-            .own
-            .notices,
-        through_group(
-            &with(&json!({"sharedPolicyGroupRef": {"name": "g"}})),
-            &budget,
-        ),
-    ] {
+    let budget = step(policy, &json!({"rate": {"limit": 10_000}}));
+    let inline = check_expanded(&with(&budget), SharedFlows::NONE).own;
+    let reference = with(&json!({"sharedPolicyGroupRef": {"name": "g"}}));
+    for found in [inline.into_warnings(), through_group(&reference, &budget)] {
         assert_eq!(found.len(), usize::from(!expected.is_empty()), "{found:?}");
-        assert!(
-            found
-                .iter()
-                .all(|notice| notice.message.ends_with(expected)),
-            "{found:?}"
-        );
+        let is_named = |notice: &Notice| notice.message.contains(&format!("expected {expected}"));
+        assert!(found.iter().all(is_named), "{found:?}");
     }
 }
 
 #[test]
-fn a_budget_names_the_settings_that_it_lacks() {
-    for (settings, expected) in [
-        (json!({"mode": "exact", "maxServerToolCalls": 1}), ""),
-        (json!({"maxServerToolCalls": null}), "of this step"),
-        (json!({"maxServerToolCalls": 2}), "12000 tokens or more"),
-        (json!({"mode": "local"}), "onUnreachable"),
-        (json!({"strategy": "ASYNC_MODE"}), "onUnreachable"),
-        (json!({"onUnreachable": "open"}), "onUnreachable"),
-    ] {
-        check_budget(
-            "token-ratelimit",
-            &settings,
-            &json!({"inputPrice": null}),
-            expected,
-        );
-    }
-    for field in [
-        "contextWindow",
-        "maxOutputTokens",
-        "inputPrice",
-        "outputPrice",
-        "cacheWritePrice",
-    ] {
-        check_budget(
-            "cost-ratelimit",
-            &json!({}),
-            &json!({field: null}),
-            &format!("without {field} of \"m\""),
-        );
-    }
+fn a_budget_of_money_needs_the_prices_of_its_models() {
+    check_budget("token-ratelimit", &json!({"inputPrice": null}), "");
     for (model, expected) in [
         (json!({}), ""),
-        (json!({"contextWindow": 4}), "maxOutputTokens of \"m\""),
-        (json!({"inputPrice": 1.25e-6}), "instead of a million"),
-        (json!({"outputPrice": 128}), "12800 millionths or more"),
+        (json!({"inputPrice": null}), "`inputPrice` and `outputPrice`"),
+        (json!({"outputPrice": null}), "`inputPrice` and `outputPrice`"),
+        (json!({"cacheWritePrice": null}), "`cacheWritePrice`"),
+        (json!({"inputPrice": 1.25e-6}), "prices of a million tokens"),
     ] {
-        check_budget("cost-ratelimit", &json!({}), &model, expected);
+        check_budget("cost-ratelimit", &model, expected);
     }
 }
 
@@ -263,21 +220,21 @@ fn a_finding_in_a_group_points_at_the_step_that_names_it() {
 #[test]
 fn no_caller_is_known_in_the_flows_of_the_organization() {
     let limit = |policy, key| step(policy, &json!({"rate": {"limit": 1, "key": key}}));
-    for (steps, expected) in [
-        (json!([limit("token-ratelimit", "")]), "unknown-caller"),
-        (
-            json!([limit("rate-limit", "{#subscription.id}")]),
-            "unknown-caller",
-        ),
-        (json!([limit("rate-limit", "{#request.remoteAddress}")]), ""),
-        (json!([rbac()]), "unknown-caller"),
-        (json!([{"policy": "oauth2"}, rbac()]), ""),
+    let per = |per| step("quota", &json!({"quota": {"limit": 1, "per": per}}));
+    for (steps, count) in [
+        (json!([limit("token-ratelimit", "")]), 1),
+        (json!([limit("rate-limit", "")]), 1),
+        (json!([limit("rate-limit", "{#subscription.id}")]), 1),
+        (json!([limit("rate-limit", "{#request.remoteAddress}")]), 0),
+        (json!([per("user")]), 1),
+        (json!([per("address"), per("api")]), 0),
+        (json!([rbac()]), 1),
+        (json!([{"policy": "oauth2"}, rbac()]), 0),
     ] {
-        assert_eq!(
-            codes(&check_alone(&organization(&steps))),
-            expected,
-            "{steps}"
-        );
+        let Asset::Organization(organization) = organization(&steps) else {
+            panic!()
+        };
+        assert_eq!(steps_without_caller(&organization).len(), count, "{steps}");
     }
 }
 

@@ -21,7 +21,7 @@ pub struct JsonThreatProtectionConfig {
     #[schemars(extend("default" = true))]
     pub prevent_duplicate_key: Option<bool>,
     /// Whether a request body whose `Content-Type` is not JSON or XML is rejected. Otherwise it passes unchecked.
-    #[schemars(extend("x-safe-default" = true, "x-since" = 9))]
+    #[schemars(extend("default" = false, "x-safe-default" = true, "x-since" = 9))]
     pub reject_other_types: Option<bool>,
 }
 

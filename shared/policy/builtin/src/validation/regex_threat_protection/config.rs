@@ -14,7 +14,7 @@ pub struct RegexThreatProtectionConfig {
     pub case_sensitive: Option<bool>,
     /// Whether the expression is searched for in headers, path, query and body. Otherwise it must match one of them as a whole.
     #[serde(default)]
-    #[schemars(extend("x-v2-default" = true, "x-since" = 9))]
+    #[schemars(extend("default" = false, "x-v2-default" = true, "x-since" = 9))]
     pub partial_matching: Option<bool>,
     /// Whether the expression must match the body as a whole. By default the opposite of `partialMatching`.
     #[serde(default)]

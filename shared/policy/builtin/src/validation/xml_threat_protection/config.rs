@@ -28,7 +28,7 @@ pub struct XmlThreatProtectionConfig {
     /// Whether a document may reference external entities or an external DTD. Default false.
     pub allow_external_entities: Option<bool>,
     /// Whether a request body whose `Content-Type` is not JSON or XML is rejected. Otherwise it passes unchecked.
-    #[schemars(extend("x-safe-default" = true, "x-since" = 9))]
+    #[schemars(extend("default" = false, "x-safe-default" = true, "x-since" = 9))]
     pub reject_other_types: Option<bool>,
 }
 
