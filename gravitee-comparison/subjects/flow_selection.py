@@ -12,7 +12,7 @@ from subjects._versions import both_versions
 # Segments of selectors, each with texts that match it or nearly do.
 SEGMENTS = {
     "a": ["a", "a", "ab"],
-    "v1": ["v1", "v1", "V1"],
+    "v1": ["v1", "v1", "w1"],
     ":p": ["a", "v1", "x-y_z~", "a,b=c@d"],
     "v[0-9]": ["v1", "v12"],
     "a.b": ["a.b", "axb"],
@@ -31,6 +31,7 @@ def apis() -> Iterator[Api]:
     yield from slashes()
     yield from conditions()
     yield from parameters()
+    yield from letter_case()
     for mode in ("default", "best-match"):
         flows = [marked("api", path="/a/b"), marked("get", path="/c", methods=["GET"])]
         flows += [marked("off", path="/off") | {"enabled": False}]
@@ -117,11 +118,13 @@ def conditions() -> Iterator[Api]:
         None,
         re.compile(".+"),
     )
+    missing = Differs("A condition tests a missing value", "endpoint.header.x-flows", None, re.compile(".+"))
     table = {
         "{#request.method == 'GET'}": [],
         "{#request.method == 'PUT'}": [],
         " {#request.method == 'GET'} ": [],
         "{#request.headers['None'][0] == 'a'}": [],
+        "{#request.headers['None'][0] != 'a'}": [missing],
         "{#context.attributes['none']}": [],
         "true": [],
         "false": [],
@@ -138,6 +141,13 @@ def conditions() -> Iterator[Api]:
         )
         cases += [Case(f"/{level}/{index}", differs=differs, note=condition) for level in ("flow", "step")]
     yield from both_versions("flow-conditions", flows, cases)
+
+
+def letter_case() -> Iterator[Api]:
+    protects = Differs("A flow has a step that protects", "endpoint.header.x-flows", None, "<orders>")
+    cases = [Case("/orders"), Case("/Orders", differs=[protects])]
+    for mode in ("default", "best-match"):
+        yield from both_versions(f"letter-case-{mode}", [marked("orders", path="/orders")], cases, mode)
 
 
 def parameters() -> Iterator[Api]:

@@ -9,7 +9,7 @@
 pub const PLAN_UNRESOLVABLE: &str = "GATEWAY_PLAN_UNRESOLVABLE";
 /// No plan accepts the request, and a plan could not be evaluated, as when an authorisation server is down. Status: 503.
 pub const PLAN_RESOLUTION_FAILURE: &str = "GATEWAY_PLAN_RESOLUTION_FAILURE";
-/// A condition or filter with `onExpressionError: fail` cannot be evaluated. The log has its path and the cause. Status: 500.
+/// A condition or filter cannot be evaluated, and its step must not be skipped. The log has its path and the cause. Status: 500.
 pub const CONDITION_EVALUATION_FAILED: &str = "CONDITION_EVALUATION_FAILED";
 /// The API key exists but has expired. Status: 401.
 pub const API_KEY_INVALID: &str = "API_KEY_INVALID";

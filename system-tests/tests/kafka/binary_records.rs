@@ -36,8 +36,12 @@ fn keys_stay_distinct_and_an_unreadable_record_is_counted_or_fails() -> anyhow::
     };
     let prefix = |name| format!("binary-{name}-{}-", std::process::id());
 
-    gateway.deploy(&api)?;
-    let seen = pass_binary_records(&gateway.plain(9092), &prefix("default"))?;
+    let mut definition: Value = serde_json::from_str(&api.definition())?;
+    definition["spec"]["flows"][0]["subscribe"][0]["conditionMode"] = json!("gravitee");
+    gateway
+        .system
+        .deploy("orders.json", &definition.to_string())?;
+    let seen = pass_binary_records(&gateway.plain(9092), &prefix("gravitee"))?;
     assert_eq!(
         seen,
         expected(&[json!([null, "", null]), json!("_PARTITION_EOF")])
@@ -49,8 +53,7 @@ fn keys_stay_distinct_and_an_unreadable_record_is_counted_or_fails() -> anyhow::
         "{metrics}"
     );
 
-    let mut definition: Value = serde_json::from_str(&api.definition())?;
-    definition["spec"]["flows"][0]["subscribe"][0]["onExpressionError"] = json!("fail");
+    definition["spec"]["flows"][0]["subscribe"][0]["conditionMode"] = json!("safe");
     gateway
         .system
         .deploy("orders.json", &definition.to_string())?;

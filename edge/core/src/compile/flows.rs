@@ -2,14 +2,14 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use http::HeaderName;
-use tidegate_expression::Condition;
+use http::{HeaderName, Method};
+use tidegate_expression::{Condition, MissingValues};
 use tidegate_model::api::{
-    EndpointGroup, Flow, FlowMode as ModelFlowMode, PathOperator, Selector, Step,
+    ConditionMode, EndpointGroup, Flow, FlowMode as ModelFlowMode, PathOperator, Selector, Step,
 };
 use tidegate_pattern::PatternError;
 use tidegate_policies::{
-    StepWrapper, compile_wrapped_steps, denies_access, find,
+    Safeguard, StepWrapper, compile_wrapped_steps, denies_access, find,
     routing::shared_policy_group::{NoGroups, PolicyGroups},
 };
 use tidegate_policy::{Chain, CompileContext, Phase, Protection};
@@ -49,7 +49,7 @@ pub(super) fn compile_flows(
 ) -> Result<Flows, ApiRejection> {
     let enabled = flows.iter().enumerate().filter(|(_, flow)| flow.enabled);
     let compiled: Result<Vec<CompiledFlow>, ApiRejection> = enabled
-        .map(|(index, flow)| compile_flow(flow, &format!("{path}[{index}]"), mode, ctx))
+        .map(|(index, flow)| compile_flow(flow, &format!("{path}[{index}]"), ctx))
         .collect();
     let compiled = Flows::new(compiled?, mode);
     Ok(match ctx.trace {
@@ -66,9 +66,9 @@ pub(super) fn compile_flows(
 fn compile_flow(
     flow: &Flow,
     path: &str,
-    mode: FlowMode,
     ctx: &FlowContext<'_>,
 ) -> Result<CompiledFlow, ApiRejection> {
+    let safeguard = safeguard(flow, ctx.groups);
     let mut compiled = CompiledFlow {
         name: flow.name.as_str().into(),
         http: None,
@@ -96,7 +96,7 @@ fn compile_flow(
                 let mut selector =
                     http_selector(pattern, *path_operator, methods, &selector_path, "path")?;
                 selector.headers = selector_headers(headers, &selector_path)?;
-                widen(&mut selector, *path_operator, &compiled, mode)
+                widen(&mut selector, *path_operator, &compiled, safeguard)
                     .map_err(|error| rejection(&format!("{selector_path}.path"), &error))?;
                 compiled.http = Some(selector);
             }
@@ -119,9 +119,11 @@ fn compile_flow(
             Selector::Condition {
                 condition: source,
                 on_expression_error,
+                mode,
             } => {
                 let condition = condition(source, &format!("{selector_path}.condition"))?;
-                compiled.condition = Some(condition.strict(on_expression_error.fails()));
+                let condition = condition.strict(on_expression_error.fails());
+                compiled.condition = Some(in_mode(condition, *mode, safeguard));
             }
             Selector::Mcp { methods } => compiled.mcp_methods = Some(methods.as_slice().into()),
             Selector::Other(_) => compiled.is_foreign = true,
@@ -130,20 +132,35 @@ fn compile_flow(
     Ok(compiled)
 }
 
+fn safeguard(flow: &Flow, groups: &dyn PolicyGroups) -> Safeguard {
+    let phases = [&flow.request, &flow.response, &flow.publish, &flow.subscribe];
+    let safeguards = phases.map(|steps| Safeguard::of_steps(steps, groups));
+    safeguards.into_iter().fold(Safeguard::None, Ord::max)
+}
+
+fn in_mode(mut condition: Condition, mode: ConditionMode, safeguard: Safeguard) -> Condition {
+    if mode == ConditionMode::Safe {
+        condition.missing_values = MissingValues::TestsAreFalse;
+        condition.is_strict |= safeguard == Safeguard::Withholds;
+    }
+    condition
+}
+
 /// Adds the requests that a backend may treat as it does the selected ones, if the flow protects or routes those.
 fn widen(
     selector: &mut HttpSelector,
     operator: PathOperator,
     flow: &CompiledFlow,
-    mode: FlowMode,
+    safeguard: Safeguard,
 ) -> Result<(), PatternError> {
+    let protects = safeguard != Safeguard::None;
     if flow.denies_access || flow.endpoint_group.is_some() {
         selector.methods.include_head();
+    } else if protects {
+        selector.is_head_implied = !selector.methods.accept(&Method::HEAD);
+        selector.methods.include_head();
     }
-    let protects =
-        flow.denies_access || (operator == PathOperator::Segments && flow.guard.is_some());
-    // As the best match, the flow would replace another that may protect the request better.
-    if protects && mode == FlowMode::Default {
+    if protects || (operator == PathOperator::Segments && flow.guard.is_some()) {
         selector.path.ignore_case()?;
     }
     Ok(())
@@ -212,6 +229,7 @@ fn http_selector(
             .map_err(|error| rejection(&format!("{path}.{field}"), &error))?,
         template: pattern.into(),
         headers: Box::default(),
+        is_head_implied: false,
         methods: Methods::parse(methods)
             .map_err(|error| rejection(&format!("{path}.methods"), &error))?,
     })

@@ -141,6 +141,9 @@ fn compile_plan(
         Some(rule) => {
             let mut rule = condition(rule, &format!("{path}.selectionRule"))?;
             rule.effect = tidegate_expression::ConditionEffect::Admits;
+            if plan.condition_mode == tidegate_model::api::ConditionMode::Safe {
+                rule.missing_values = tidegate_expression::MissingValues::TestsAreUnknown;
+            }
             Some(rule.strict(plan.on_expression_error.fails()))
         }
     };

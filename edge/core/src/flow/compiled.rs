@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use http::HeaderName;
+use http::{HeaderName, Method};
 use tidegate_expression::Condition;
 use tidegate_policy::{Chain, Exchange};
 
@@ -19,6 +19,15 @@ pub struct HttpSelector {
     pub methods: Methods,
     /// Headers that must have these values.
     pub headers: Box<[(HeaderName, String)]>,
+    /// Whether it accepts `HEAD` only in addition to the flow that is the best match for that method.
+    pub is_head_implied: bool,
+}
+
+impl HttpSelector {
+    /// Returns whether a request that it accepts has the written method and letter case.
+    pub(super) fn is_written_for(&self, method: &Method, path_info: &str) -> bool {
+        !(self.is_head_implied && *method == Method::HEAD) && self.path.has_case_of(path_info)
+    }
 }
 
 /// How a flow protects its API, in ascending order of reach.

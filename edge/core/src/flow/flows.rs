@@ -2,11 +2,12 @@
 
 use std::{iter, ops::Range, sync::Arc};
 
+use smallvec::SmallVec;
 use tidegate_expression::{Condition, Requirements, TargetUse};
 use tidegate_policy::{Exchange, Outcome, PathParameter, Phase, Services};
 
 use super::{
-    compiled::CompiledFlow,
+    compiled::{CompiledFlow, HttpSelector},
     parameter,
     path_pattern::PathPattern,
     selection::{self, Selection},
@@ -40,6 +41,7 @@ pub struct Flows {
     observer: Option<Arc<dyn FlowObserver>>,
     selector_needs: Requirements,
     has_parameters: bool,
+    has_conditions: bool,
     has_guards: bool,
     may_deny_by_audience: bool,
     may_deny_by_target: bool,
@@ -62,6 +64,7 @@ impl Flows {
             flows.filter_map(|flow| flow.condition.as_ref())
         };
         Self {
+            has_conditions: flows.iter().any(|flow| flow.condition.is_some()),
             has_guards: flows.iter().any(|flow| flow.guard.is_some()),
             may_deny_by_audience: denying().any(Condition::may_search_audience),
             may_deny_by_target: denying()
@@ -107,8 +110,18 @@ impl Flows {
     pub fn may_deny_other_reading(&self, exchange: &Exchange) -> bool {
         self.has_guards
             && (self.may_deny_by_audience
-                || (self.may_deny_by_target && exchange.has_other_spellings())
+                || (self.may_deny_by_target
+                    && (exchange.has_other_spellings() || self.denies_in_other_case(exchange)))
                 || exchange.overridden_method().is_some())
+    }
+
+    /// Whether the condition of a flow that denies access has a part of the path in another letter case.
+    fn denies_in_other_case(&self, exchange: &Exchange) -> bool {
+        let path_info = exchange.request.path.info();
+        let denying = self.flows.iter().filter(|flow| flow.denies_access);
+        denying
+            .filter_map(|flow| flow.condition.as_ref())
+            .any(|condition| condition.respelled_path(path_info).is_some())
     }
 
     /// How flows are chosen.
@@ -191,18 +204,43 @@ impl Flows {
     /// Returns the flow whose path matches best, once for each interpretation of the path, since
     /// endpoints may use any of them.
     fn best_by_path(&self, exchange: &Exchange) -> impl Iterator<Item = usize> {
-        exchange
-            .request
-            .path
-            .interpretations()
-            .filter_map(move |path_info| {
-                let fits = |path: &PathPattern| path.matches(path_info);
-                let flows = self.flows.iter().enumerate();
-                let matching = flows.filter(|(_, flow)| flow.mismatch_if(exchange, fits).is_none());
-                let scored =
-                    matching.filter_map(|(index, flow)| Some((index, &flow.http.as_ref()?.path)));
-                selection::best(scored, path_info)
-            })
+        let paths = exchange.request.path.interpretations();
+        paths
+            .flat_map(move |path_info| self.best_for(path_info, exchange))
+            .flatten()
+    }
+
+    /// Returns the best match among the selectors as they are written, and with those that also take another letter case or
+    /// `HEAD`. The second must not replace the first, which may protect the request better.
+    fn best_for(&self, path_info: &str, exchange: &Exchange) -> [Option<usize>; 2] {
+        let fits = |path: &PathPattern| path.matches(path_info);
+        let flows = self.flows.iter().enumerate();
+        let matching: SmallVec<[(usize, &HttpSelector); 4]> = flows
+            .filter(|(_, flow)| flow.mismatch_if(exchange, fits).is_none())
+            .filter_map(|(index, flow)| Some((index, flow.http.as_ref()?)))
+            .collect();
+        [false, true].map(|is_widened| {
+            let candidates = matching.iter().filter(|(_, http)| {
+                is_widened || http.is_written_for(&exchange.request.method, path_info)
+            });
+            selection::best(candidates.map(|(index, http)| (*index, &http.path)), path_info)
+        })
+    }
+
+    /// Tells the request steps of the flows that have not run, and that only their condition may have left out.
+    #[inline]
+    pub fn skip_others(&self, entered: &Selection, exchange: &mut Exchange) {
+        if !self.has_conditions {
+            return;
+        }
+        for (position, flow) in self.flows.iter().enumerate() {
+            if let Some(condition) = &flow.condition
+                && entered.iter().all(|entered| entered != position)
+                && flow.selector_mismatch(exchange).is_none()
+            {
+                flow.request.skip(Phase::Request, condition, exchange);
+            }
+        }
     }
 
     /// Returns the flows among `positions` that deny access, and select the overridden method, another spelling of the target

@@ -91,11 +91,20 @@ impl PathPattern {
     #[must_use]
     pub fn matches(&self, path_info: &str) -> bool {
         if self.regexes.is_empty() {
-            return self.walk(path_info, |_, _| {});
+            return self.walk(path_info, self.ignores_case, |_, _| {});
         }
         // Fail closed: a path that exceeds the work limit must not bypass a flow's steps.
         let mut regexes = self.regexes.iter();
         regexes.any(|regex| regex.is_match(path_info).unwrap_or(true))
+    }
+
+    /// Whether a path that the pattern matches would also match if letter case counted.
+    pub(super) fn has_case_of(&self, path_info: &str) -> bool {
+        match self.regexes.first() {
+            _ if !self.ignores_case => true,
+            Some(regex) => regex.is_match(path_info).unwrap_or(true),
+            None => self.walk(path_info, false, |_, _| {}),
+        }
     }
 
     /// Calls `found` with the name and raw value of each parameter if the pattern accepts the path; returns whether it
@@ -107,7 +116,7 @@ impl PathPattern {
     ) -> bool {
         if self.regexes.is_empty() {
             let mut values = Vec::new();
-            let is_accepted = self.walk(path_info, |name, value| values.push((name, value)));
+            let is_accepted = self.walk(path_info, self.ignores_case, |name, value| values.push((name, value)));
             if is_accepted {
                 values
                     .into_iter()
@@ -151,6 +160,11 @@ impl PathPattern {
             .map(move |segment| match (segment, actual.next()) {
                 (_, None) => SegmentScore::Equal,
                 (Segment::Literal(text), Some(actual)) if **text == *actual => SegmentScore::Equal,
+                (Segment::Literal(text), Some(actual))
+                    if self.ignores_case && text.eq_ignore_ascii_case(actual) =>
+                {
+                    SegmentScore::Equal
+                }
                 (Segment::Parameter(_), Some(_)) => SegmentScore::Parameter,
                 (Segment::Literal(_), Some(_)) => SegmentScore::Other,
             })
@@ -159,6 +173,7 @@ impl PathPattern {
     fn walk<'p>(
         &'p self,
         path_info: &'p str,
+        ignores_case: bool,
         mut found: impl FnMut(&'p Arc<str>, &'p str),
     ) -> bool {
         let mut rest = path_info;
@@ -170,7 +185,7 @@ impl PathPattern {
                 Segment::Literal(text) => match tail.split_at_checked(text.len()) {
                     Some((start, rest)) if start == &**text => rest,
                     Some((start, rest))
-                        if self.ignores_case && start.eq_ignore_ascii_case(text) =>
+                        if ignores_case && start.eq_ignore_ascii_case(text) =>
                     {
                         rest
                     }

@@ -40,14 +40,14 @@ impl StepTracer for StepSpans {
                 return Outcome::Fail(failure);
             }
             if !holds && !self.scope.is_verbose {
-                return Outcome::Continue;
+                return step.skip(phase, exchange);
             }
             let mut span = self.span(step, phase);
             if self.scope.is_verbose {
                 span.set(KeyValue::new("tidegate.condition.result", holds));
             }
             if !holds {
-                return Outcome::Continue;
+                return step.skip(phase, exchange);
             }
             let unconditional = CompiledStep {
                 condition: None,

@@ -111,7 +111,8 @@ impl TracedStep {
             duration: std::time::Duration::ZERO,
             changes: Vec::new(),
         });
-        if is_skipped {
+        if let Some(condition) = self.condition.as_ref().filter(|_| is_skipped) {
+            self.policy.on_skipped(phase, condition, exchange);
             return Outcome::Continue;
         }
         let before = ExchangeSnapshot::of(exchange);
@@ -155,6 +156,10 @@ impl TracedStep {
 }
 
 impl AsyncPolicy for TracedStep {
+    fn on_skipped(&self, phase: Phase, condition: &Condition, exchange: &mut Exchange) {
+        self.policy.on_skipped(phase, condition, exchange);
+    }
+
     fn on_request<'a>(
         &'a self,
         exchange: &'a mut Exchange,

@@ -22,7 +22,7 @@ fn a_converted_api_keeps_the_behaviour_that_the_new_defaults_would_change() {
     let mut repeats = api("a", "/a", &[&dead.url(), &alive.url()]);
     repeats["failover"] = json!({"enabled": true});
     let mut step = add_header("X-Tier", "gold");
-    step["condition"] = json!("{#request.headers['X-Missing'][0] == 'a'}");
+    step["condition"] = json!("{T(java.lang.Integer).parseInt(#request.method) == 1}");
     let mut skips = api("a", "/a", &[&alive.url()]);
     skips["flows"] = json!([{"request": [step]}]);
 

@@ -401,3 +401,31 @@ fn a_body_cannot_hide_a_value_from_the_flow_of_an_overridden_method() {
         );
     }
 }
+
+#[test]
+fn a_flow_that_protects_also_runs_for_head_and_another_letter_case() {
+    let upstream = Upstream::echo("a");
+    let marking = |path: &str, methods: &[&str], header: &str| {
+        json!({"selectors": [{"type": "http", "path": path, "methods": methods}],
+               "response": [add_header(header, "1")]})
+    };
+    for (mode, runs_both_as_written) in [("default", true), ("best-match", false)] {
+        let mut definition = api("api", "/", &[&upstream.url()]);
+        definition["flowExecution"] = json!({"mode": mode});
+        definition["flows"] = json!([
+            marking("/", &[], "X-All"),
+            marking("/orders", &["GET"], "X-Orders"),
+        ]);
+        let edge = Edge::serving(vec![definition]);
+        for (method, path, expected) in [
+            ("GET", "/orders", [runs_both_as_written, true]),
+            ("GET", "/Orders/7", [true, true]),
+            ("HEAD", "/orders", [true, true]),
+            ("DELETE", "/Orders", [true, false]),
+        ] {
+            let response = send(edge.address, method, path, &[], "");
+            let ran = ["x-all", "x-orders"].map(|name| response.header(name).is_some());
+            assert_eq!(ran, expected, "{mode} {method} {path}");
+        }
+    }
+}

@@ -156,3 +156,50 @@ fn groups_and_the_organization_have_strict_conditions_too() {
         }
     }
 }
+
+#[test]
+fn in_safe_mode_no_missing_or_malformed_value_skips_a_guard() {
+    let upstream = Upstream::echo("a");
+    let deny = json!({"policy": "ip-filtering", "configuration": {"whitelistIps": ["192.0.2.1"]}});
+    let malformed = "{T(java.lang.Integer).parseInt(#request.headers['X-Pin'][0]) > 5}";
+    for (step, condition, status) in [
+        (&deny, NOT_ADMIN, 403),
+        (&deny, "{#request.headers['X-Role'][0] == 'guest'}", 200),
+        (&deny, "{#request.params['a'] != #request.params['b']}", 403),
+        (&deny, malformed, 500),
+        (&add_header("X-Ran", "yes"), malformed, 200),
+    ] {
+        let conditional = |mut part: Value| {
+            part["condition"] = json!(condition);
+            part["conditionMode"] = json!("safe");
+            part
+        };
+        let selector = conditional(json!({"type": "condition"}));
+        for flow in [
+            json!({"request": [conditional(step.clone())]}),
+            json!({"selectors": [selector], "request": [step]}),
+        ] {
+            let mut definition = api("api", "/", &[&upstream.url()]);
+            definition["flows"] = json!([flow]);
+            let edge = Edge::serving(vec![definition]);
+            let response = get(edge.address, "/", &[("X-Pin", "text")]);
+            assert_eq!(response.status, status, "{flow}");
+        }
+    }
+}
+
+#[test]
+fn in_safe_mode_a_missing_value_selects_no_plan() {
+    let upstream = Upstream::echo("a");
+    for rule in [NOT_ADMIN, "{#request.headers.getFirst('X-Role') != 'admin'}"] {
+        let mut plan = keyless_plan();
+        plan["selectionRule"] = json!(rule);
+        plan["onExpressionError"] = json!("fail");
+        plan["conditionMode"] = json!("safe");
+        let mut definition = api("api", "/", &[&upstream.url()]);
+        definition["plans"] = json!([plan]);
+        let edge = Edge::serving(vec![definition]);
+        assert_eq!(get(edge.address, "/", &[]).status, 401, "{rule}");
+        assert_eq!(get(edge.address, "/", &[("X-Role", "a")]).status, 200);
+    }
+}

@@ -90,24 +90,29 @@ pub fn local_references(api: &Value) -> impl Iterator<Item = &'static str> {
         .filter_map(|(applies, warning)| applies.then_some(warning))
 }
 
+fn restate_segments(selector: &mut Value, field: &str, operator: &str) {
+    if let Some(operator) = selector.get_mut(operator)
+        && is_one_of(operator, &["SEGMENTS"])
+    {
+        *operator = "STARTS_WITH".into();
+        let path = <&str>::of_field(selector.get(field)).trim_end_matches('/');
+        // Gravitee splits a path at its slashes, and reads a last segment with a colon as one parameter.
+        let ends_in_parameter = path
+            .rsplit('/')
+            .next()
+            .is_some_and(|last| last.starts_with(':'));
+        if !path.is_empty() && !ends_in_parameter {
+            selector[field] = format!(r"{path}(?![^\x2F])").into();
+        }
+    }
+}
+
 fn restate_flows(owner: &mut Value) {
     for flow in items_mut(owner, "flows") {
         let mut terms = Vec::new();
         for selector in items_mut(flow, "selectors") {
-            if let Some(operator) = selector.get_mut("pathOperator")
-                && is_one_of(operator, &["SEGMENTS"])
-            {
-                *operator = "STARTS_WITH".into();
-                let path = <&str>::of_field(selector.get("path")).trim_end_matches('/');
-                // Gravitee splits a path at its slashes, and reads a last segment with a colon as one parameter.
-                let ends_in_parameter = path
-                    .rsplit('/')
-                    .next()
-                    .is_some_and(|last| last.starts_with(':'));
-                if !path.is_empty() && !ends_in_parameter {
-                    selector["path"] = format!(r"{path}(?![^\x2F])").into();
-                }
-            }
+            restate_segments(selector, "path", "pathOperator");
+            restate_segments(selector, "channel", "channelOperator");
             let headers = take(selector, "headers").unwrap_or_default();
             for (name, value) in headers.as_object().into_iter().flatten() {
                 let value = value

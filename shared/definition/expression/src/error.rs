@@ -139,6 +139,10 @@ impl EvalError {
         ) || matches!(&self.kind, EvalErrorKind::WrongType { found, .. } if found.split(" and ").any(|name| name == "null"))
     }
 
+    pub(crate) fn is_use_of_null(&self) -> bool {
+        matches!(self.kind, EvalErrorKind::NullTarget { .. })
+    }
+
     /// Returns `true` if `#secrets.get` had no value.
     #[must_use]
     pub fn is_missing_secret(&self) -> bool {

@@ -151,6 +151,23 @@ pub trait Scope {
     fn searches_inside_sole_element(&self) -> bool {
         false
     }
+
+    /// Returns what an expression makes of a value that is missing.
+    fn missing_values(&self) -> MissingValues {
+        MissingValues::Fail
+    }
+}
+
+/// What an expression makes of a value that is null, or of an element that a list lacks. In every case `== null`, `!= null`,
+/// `?.` and `?:` see it as null.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MissingValues {
+    /// Its properties, elements and methods fail, and it equals any other null.
+    Fail,
+    /// What is made from it is missing too, and any test of it is false. `!=` is the negation of `==`.
+    TestsAreFalse,
+    /// The same, but a test of it is neither true nor false. A condition that depends on such a test does not hold.
+    TestsAreUnknown,
 }
 
 /// The parsed forms of a body, which all calls of `#jsonPath` and `#xpath` share.

@@ -41,6 +41,7 @@ impl RequestPipeline<'_> {
             next = position + 1;
         }
         self.trace_skipped(flows, &entered);
+        flows.skip_others(&entered, &mut self.exchange);
         Ok(entered)
     }
 
@@ -83,6 +84,7 @@ impl RequestPipeline<'_> {
         flows: &Flows,
         chosen: &Selection,
     ) -> Result<(), Interruption> {
+        flows.skip_others(chosen, &mut self.exchange);
         if flows.has_guards() && self.protocol.has_alias() {
             return Box::pin(self.enter_guarded(flows, 0..flows.len(), chosen)).await;
         }

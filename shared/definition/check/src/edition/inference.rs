@@ -15,6 +15,7 @@ use tidegate_model::{
     outline::Part,
     schema::{ApiType, is_blank},
 };
+use tidegate_policies::Safeguard;
 
 /// How much of its group's name an endpoint without a name gets.
 const PREFIX_CHARACTERS_MAX: usize = 128;
@@ -158,7 +159,7 @@ fn complete_health_check(owner: &mut Value) {
     }
 }
 
-/// Gives a type to the selectors of the flows of an API, a plan or the organisation.
+/// Gives a type and an operator to the selectors of the flows of an API, a plan or the organisation.
 pub(super) fn complete_selectors(owner: &mut Value, api: ApiType) {
     let types = [
         ("path", "http"),
@@ -177,6 +178,45 @@ pub(super) fn complete_selectors(owner: &mut Value, api: ApiType) {
             }
         }
     }
+    fill_operators(owner, "SEGMENTS");
+}
+
+/// Writes the operator that edges assume into a stored API or organisation, wherever `tidegate/v2` has another default.
+pub(super) fn confirm_prefixes(spec: &mut Value) {
+    fill_operators(spec, "STARTS_WITH");
+    for plan in items_mut(spec, "plans") {
+        fill_operators(plan, "STARTS_WITH");
+    }
+}
+
+/// Fills the operators of the selectors that match whole segments in `tidegate/v2`. A flow that protects keeps its prefix, so
+/// that `/admin` still covers `/admin.json`. So does a regular expression, which says itself where it ends.
+fn fill_operators(owner: &mut Value, operator: &str) {
+    let is_plain = |path: &str| {
+        let is_literal = |letter: char| letter.is_alphanumeric() || "/-_~:.%@".contains(letter);
+        !path.trim_matches('/').is_empty() && path.chars().all(is_literal)
+    };
+    for flow in items_mut(owner, "flows") {
+        if has_safeguard(flow) {
+            continue;
+        }
+        for selector in items_mut(flow, "selectors") {
+            for (path, field) in [("path", "pathOperator"), ("channel", "channelOperator")] {
+                if is_plain(<&str>::of_field(selector.get(path))) {
+                    fill(selector, field, operator);
+                }
+            }
+        }
+    }
+}
+
+fn has_safeguard(flow: &Value) -> bool {
+    let phases = ["request", "response", "publish", "subscribe"];
+    let mut steps = phases.into_iter().flat_map(|phase| items(flow, phase));
+    steps.any(|step| {
+        let policy = <&str>::of_field(step.get("policy"));
+        Safeguard::of_policy(policy, &step["configuration"]) != Safeguard::None
+    })
 }
 
 pub(super) fn has(object: &Value, name: &str) -> bool {

@@ -18,8 +18,8 @@ use crate::{
     error::{EvalError, EvalErrorKind, truncate},
     json_path::JsonPath,
     limits::{STEPS_MAX, TEXT_BYTES_MAX},
-    methods::{Function, ValueResult, compile_anchored, entries},
-    scope::{Key, Lookup, Scope, Segment},
+    methods::{Function, Method, ValueResult, compile_anchored, entries},
+    scope::{Key, Lookup, MissingValues, Scope, Segment},
     syntax::{BinaryOp, SelectMode},
     value::{Text, Value, ValueMap},
 };
@@ -27,6 +27,7 @@ use crate::{
 /// Evaluates programs against one scope with a shared step budget.
 pub(crate) struct Evaluator<'s> {
     scope: &'s dyn Scope,
+    missing: MissingValues,
     steps_left: u32,
     elements: Vec<Value>,
     has_read_secret: bool,
@@ -47,6 +48,7 @@ impl<'s> Evaluator<'s> {
     pub(crate) fn new(scope: &'s dyn Scope) -> Self {
         Self {
             scope,
+            missing: scope.missing_values(),
             steps_left: STEPS_MAX,
             elements: Vec::new(),
             has_read_secret: false,
@@ -87,37 +89,19 @@ impl<'s> Evaluator<'s> {
                     return Ok(Value::Null);
                 }
                 let index = self.eval(index)?;
-                element(&target, &index).map_err(at_position(at))
+                if self.is_accepted_null(&index) {
+                    return Ok(Value::Null);
+                }
+                self.missing
+                    .accessed(element(&target, &index))
+                    .map_err(at_position(at))
             }
             Kind::Call {
                 target,
                 method,
                 arguments,
                 is_safe,
-            } => {
-                let nodes = (&**target, &**arguments);
-                let target = self.eval(target)?;
-                if target.is_null() && *is_safe {
-                    return Ok(Value::Null);
-                }
-                if target.is_null() {
-                    let error = null_error(format!("method '{}'", method.name()));
-                    return Err(at_position(at)(error));
-                }
-                let arguments = self.all(arguments)?;
-                self.charge(at, cost(&target))?;
-                if method.compiles_pattern(&arguments) {
-                    self.charge(at, PATTERN_STEPS)?;
-                } else if method.is_superlinear(arguments.first()) {
-                    self.charge(at, BACKTRACKING_STEPS)?;
-                }
-                let target = audience::searched(target, method, nodes.1, self.scope);
-                let value = date_claims::call(method, nodes, &target, &arguments)
-                    .map_err(at_position(at))?;
-                self.has_missing_operand |=
-                    absence::in_method(method.name(), &target, &arguments, &value);
-                Ok(value)
-            }
+            } => self.call(at, method, (&**target, &**arguments), *is_safe),
             Kind::Static {
                 function,
                 arguments,
@@ -139,6 +123,51 @@ impl<'s> Evaluator<'s> {
         }
     }
 
+    /// Calls a method. `nodes` are its target and its arguments.
+    fn call(
+        &mut self,
+        at: usize,
+        method: &Method,
+        nodes: (&Node, &[Node]),
+        is_safe: bool,
+    ) -> EvalResult {
+        let target = self.eval(nodes.0)?;
+        if target.is_null() && is_safe {
+            return Ok(Value::Null);
+        }
+        if target.is_null() {
+            return self.missing.method(method.name()).map_err(at_position(at));
+        }
+        let arguments = self.all(nodes.1)?;
+        if self.has_accepted_null(&arguments) && method.name() != "getOrDefault" {
+            return self.missing.method(method.name()).map_err(at_position(at));
+        }
+        self.charge(at, cost(&target))?;
+        if method.compiles_pattern(&arguments) {
+            self.charge(at, PATTERN_STEPS)?;
+        } else if method.is_superlinear(arguments.first()) {
+            self.charge(at, BACKTRACKING_STEPS)?;
+        }
+        let target = audience::searched(target, method, nodes.1, self.scope);
+        let value =
+            date_claims::call(method, nodes, &target, &arguments).map_err(at_position(at))?;
+        self.has_missing_operand |= absence::in_method(method.name(), &target, &arguments, &value);
+        Ok(value)
+    }
+
+    /// Returns whether a value is missing, and must not fail the evaluation.
+    fn is_accepted_null(&self, value: &Value) -> bool {
+        self.missing.are_accepted() && value.is_null()
+    }
+
+    fn has_accepted_null(&self, values: &[Value]) -> bool {
+        self.missing.are_accepted() && values.iter().any(Value::is_null)
+    }
+
+    fn missing_test(&self, at: usize) -> Result<bool, EvalError> {
+        self.missing.test(false).map_err(at_position(at))
+    }
+
     /// Evaluates the simpler node kinds. Split from `eval` to keep recursive stack frames small.
     fn eval_rest(&mut self, node: &Node) -> EvalResult {
         let at = node.at;
@@ -148,7 +177,7 @@ impl<'s> Evaluator<'s> {
                 key,
                 is_safe,
             } => match self.eval(target)? {
-                Value::Null if *is_safe => Ok(Value::Null),
+                Value::Null if *is_safe || self.missing.are_accepted() => Ok(Value::Null),
                 value => property(&value, key)
                     .or_else(|_number| property(&as_date(target, &value), key))
                     .map_err(at_position(at)),
@@ -171,9 +200,12 @@ impl<'s> Evaluator<'s> {
                 })
             }
             Kind::Not(operand) => Ok((!self.boolean(operand)?).into()),
-            Kind::Negate(operand) => negate(&self.eval(operand)?).map_err(at_position(at)),
+            Kind::Negate(operand) => match self.eval(operand)? {
+                value if self.is_accepted_null(&value) => Ok(value),
+                value => negate(&value).map_err(at_position(at)),
+            },
             Kind::Plus(operand) => match self.eval(operand)? {
-                value if value.is_number() => Ok(value),
+                value if value.is_number() || self.is_accepted_null(&value) => Ok(value),
                 other => Err(at_position(at)(wrong_type("operator '+'", &other))),
             },
             Kind::InstanceOf { operand, class } => {
@@ -205,7 +237,14 @@ impl<'s> Evaluator<'s> {
 
     fn pure(&mut self, at: usize, run: fn(&[Value]) -> ValueResult, nodes: &[Node]) -> EvalResult {
         let arguments = self.all(nodes)?;
-        let value = run(&arguments).map_err(at_position(at))?;
+        let result = run(&arguments);
+        if self.has_accepted_null(&arguments) {
+            return self
+                .missing
+                .function(&arguments, result)
+                .map_err(at_position(at));
+        }
+        let value = result.map_err(at_position(at))?;
         self.has_missing_operand |= absence::in_function(&arguments, &value);
         Ok(value)
     }
@@ -223,10 +262,16 @@ impl<'s> Evaluator<'s> {
 
     fn binary(&mut self, at: usize, op: BinaryOp, left: &Node, right: &Node) -> EvalResult {
         match op {
-            BinaryOp::And => Ok((self.boolean(left)? && self.boolean(right)?).into()),
-            BinaryOp::Or => Ok((self.boolean(left)? || self.boolean(right)?).into()),
+            BinaryOp::And => self.logical(left, right, false).map(Value::from),
+            BinaryOp::Or => self.logical(left, right, true).map(Value::from),
             _ => {
                 let (one, other) = (self.eval(left)?, self.eval(right)?);
+                if (self.is_accepted_null(&one) || self.is_accepted_null(&other))
+                    && !is_null_literal(left)
+                    && !is_null_literal(right)
+                {
+                    return self.missing.operator(op).map_err(at_position(at));
+                }
                 self.charge(at, cost(&one))?;
                 self.has_missing_operand |= op == BinaryOp::Add
                     && (absence::is_missing(&one) || absence::is_missing(&other));
@@ -235,6 +280,23 @@ impl<'s> Evaluator<'s> {
                         apply(op, &as_date(left, &one), &as_date(right, &other)).or(Err(error))
                     })
                     .map_err(at_position(at))
+            }
+        }
+    }
+
+    /// Evaluates `and` or `or`. An operand with the value `decisive` decides, even if the other is unknown.
+    fn logical(&mut self, left: &Node, right: &Node, decisive: bool) -> Result<bool, EvalError> {
+        match self.boolean(left) {
+            Ok(value) if value == decisive => Ok(decisive),
+            Ok(_) => self.boolean(right),
+            Err(error) => {
+                let is_unknown =
+                    self.missing == MissingValues::TestsAreUnknown && error.is_use_of_null();
+                if is_unknown && self.boolean(right)? == decisive {
+                    Ok(decisive)
+                } else {
+                    Err(error)
+                }
             }
         }
     }
@@ -256,13 +318,19 @@ impl<'s> Evaluator<'s> {
         let segments: &[Segment] = match steps {
             Steps::Known(segments) => segments,
             Steps::Computed(steps) => {
-                computed = self.segments(at, steps)?;
+                computed = match self.segments(at, steps) {
+                    Err(error) if self.missing.are_accepted() && error.is_use_of_null() => {
+                        return Ok(Value::Null);
+                    }
+                    result => result?,
+                };
                 &computed
             }
         };
-        let (mut value, used) = match self.scope.lookup(variable, segments) {
-            Lookup::Found { value, used } => (value, used),
-            Lookup::Undefined => (Value::Null, 0),
+        let (mut value, used, missing) = match self.scope.lookup(variable, segments) {
+            Lookup::Found { value, used } => (value, used, self.missing),
+            // A misspelt variable is no missing value.
+            Lookup::Undefined => (Value::Null, 0, MissingValues::Fail),
             Lookup::NoProperty(index) => {
                 let name = match segments.get(index) {
                     Some(Segment::Key(key)) => key.as_str().to_owned(),
@@ -274,12 +342,12 @@ impl<'s> Evaluator<'s> {
             }
         };
         for (depth, segment) in segments.iter().enumerate().skip(used) {
-            value = match segment {
+            let result = match segment {
                 Segment::Key(key) => property(&value, key)
                     .or_else(|_number| property(&as_date_at(&segments[..depth], &value), key)),
                 Segment::Index(index) => element(&value, &Value::Integer(*index)),
-            }
-            .map_err(at_position(at))?;
+            };
+            value = missing.accessed(result).map_err(at_position(at))?;
         }
         Ok(value)
     }
@@ -301,6 +369,9 @@ impl<'s> Evaluator<'s> {
 
     fn matches(&mut self, at: usize, left: &Node, pattern: &Pattern) -> EvalResult {
         let value = self.eval(left)?;
+        if self.is_accepted_null(&value) {
+            return self.missing_test(at).map(Value::from);
+        }
         let Some(text) = value.to_text() else {
             return Err(at_position(at)(null_error("operator 'matches'".to_owned())));
         };
@@ -313,7 +384,11 @@ impl<'s> Evaluator<'s> {
                 matched(pattern, &text).map_err(at_position(at))
             }
             Pattern::Computed(pattern) => {
-                let pattern = self.eval(pattern)?.to_text().unwrap_or_default();
+                let pattern = self.eval(pattern)?;
+                if self.is_accepted_null(&pattern) {
+                    return self.missing_test(at).map(Value::from);
+                }
+                let pattern = pattern.to_text().unwrap_or_default();
                 self.charge(at, PATTERN_STEPS)?;
                 let pattern = compile_anchored(&pattern).map_err(at_position(at))?;
                 matched(&pattern, &text).map_err(at_position(at))
@@ -323,6 +398,9 @@ impl<'s> Evaluator<'s> {
 
     fn json_path(&mut self, at: usize, document: &Node, path: &PathSource) -> EvalResult {
         let document = self.eval(document)?;
+        if self.is_accepted_null(&document) {
+            return Ok(Value::Null);
+        }
         self.charge(at, cost(&document))?;
         let computed;
         let path = match path {
@@ -354,8 +432,11 @@ impl<'s> Evaluator<'s> {
         path: &XPathSource,
         result_type: XPathResultType,
     ) -> EvalResult {
-        let document = self.eval(document)?.to_text();
-        let Some(document) = document.filter(|text| !text.trim().is_empty()) else {
+        let document = self.eval(document)?;
+        if self.is_accepted_null(&document) {
+            return Ok(Value::Null);
+        }
+        let Some(document) = document.to_text().filter(|text| !text.trim().is_empty()) else {
             return Err(at_position(at)(null_error("#xpath".to_owned())));
         };
         self.charge(at, XPATH_STEPS)?;
@@ -405,6 +486,9 @@ impl<'s> Evaluator<'s> {
         predicate: &Node,
     ) -> EvalResult {
         let target = self.eval(target)?;
+        if self.is_accepted_null(&target) {
+            return Ok(Value::Null);
+        }
         let is_map = matches!(target, Value::Map(_));
         let elements = elements_of(&target, "selection").map_err(at_position(at))?;
         let mut selected = Vec::new();
@@ -433,6 +517,9 @@ impl<'s> Evaluator<'s> {
 
     fn project(&mut self, at: usize, target: &Node, body: &Node) -> EvalResult {
         let target = self.eval(target)?;
+        if self.is_accepted_null(&target) {
+            return Ok(Value::Null);
+        }
         let elements = elements_of(&target, "projection").map_err(at_position(at))?;
         let mut projected = Vec::with_capacity(elements.len());
         for element in elements.iter() {
@@ -449,6 +536,9 @@ impl<'s> Evaluator<'s> {
         let before = self.has_missing_operand;
         let value = self.eval(node)?;
         self.has_missing_operand = before;
+        if self.is_accepted_null(&value) {
+            return self.missing_test(node.at);
+        }
         match value.scalar() {
             Value::Bool(value) => Some(*value),
             text @ Value::Text(_) => text.to_bool(),
@@ -470,6 +560,10 @@ impl<'s> Evaluator<'s> {
             None => Err(at_position(at)(EvalErrorKind::Limit("evaluation steps"))),
         }
     }
+}
+
+fn is_null_literal(node: &Node) -> bool {
+    matches!(node.kind, Kind::Constant(Value::Null))
 }
 
 fn matched(pattern: &tidegate_pattern::Pattern, text: &str) -> Result<Value, EvalErrorKind> {

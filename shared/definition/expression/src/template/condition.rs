@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use super::Template;
+use super::{Template, path_words::PathWords};
 use crate::{
     error::{CompileError, EvalError, EvalErrorKind},
     requirements::Requirements,
-    scope::{Lookup, ParsedBody, Scope, Segment, TimeAndRandom},
+    scope::{Lookup, MissingValues, ParsedBody, Scope, Segment, TimeAndRandom},
     value::Text,
 };
 
@@ -23,7 +23,10 @@ pub struct Condition {
     pub effect: ConditionEffect,
     /// Whether its user must fail if it cannot be evaluated, instead of taking it as false.
     pub is_strict: bool,
+    /// What it makes of a header, a claim or another value that is missing.
+    pub missing_values: MissingValues,
     may_search_audience: bool,
+    path_words: PathWords,
     target_use: TargetUse,
 }
 
@@ -64,23 +67,32 @@ pub enum ConditionEffect {
     Admits,
 }
 
-struct InsideAudience<'s>(&'s dyn Scope);
+/// A scope as one evaluation of a condition sees it.
+struct Reading<'s> {
+    scope: &'s dyn Scope,
+    missing_values: MissingValues,
+    is_inside_audience: bool,
+}
 
-impl Scope for InsideAudience<'_> {
+impl Scope for Reading<'_> {
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
-        self.0.lookup(variable, path)
+        self.scope.lookup(variable, path)
     }
 
     fn time_and_random(&self) -> &dyn TimeAndRandom {
-        self.0.time_and_random()
+        self.scope.time_and_random()
     }
 
     fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
-        self.0.parsed_body(text)
+        self.scope.parsed_body(text)
     }
 
     fn searches_inside_sole_element(&self) -> bool {
-        true
+        self.is_inside_audience
+    }
+
+    fn missing_values(&self) -> MissingValues {
+        self.missing_values
     }
 }
 
@@ -108,6 +120,7 @@ impl Condition {
         compiled
             .map(|template| Self {
                 may_search_audience,
+                path_words: PathWords::of(text),
                 target_use: TargetUse::of(&template, text),
                 ..Self::from_template(template)
             })
@@ -125,7 +138,9 @@ impl Condition {
             guard_source: None,
             effect: ConditionEffect::Unknown,
             is_strict: false,
+            missing_values: MissingValues::Fail,
             may_search_audience: false,
+            path_words: PathWords::default(),
             target_use: TargetUse::None,
         }
     }
@@ -171,9 +186,9 @@ impl Condition {
     /// # Errors
     /// As [`Template::evaluate`]; also if the value is not a boolean.
     pub fn evaluate(&self, scope: &dyn Scope) -> Result<bool, EvalError> {
-        let holds = self.evaluate_once(scope)?;
+        let holds = self.evaluate_once(scope, false)?;
         if holds && self.effect == ConditionEffect::Admits && self.may_search_audience {
-            return self.evaluate_once(&InsideAudience(scope));
+            return self.evaluate_once(scope, true);
         }
         Ok(holds)
     }
@@ -193,11 +208,33 @@ impl Condition {
     /// Returns `true` if the condition holds only when its searches look inside the text of a single audience.
     #[must_use]
     pub fn holds_inside_audience(&self, scope: &dyn Scope) -> bool {
-        self.may_search_audience && self.holds(&InsideAudience(scope)) && !self.holds(scope)
+        self.may_search_audience && self.evaluate_once(scope, true) == Ok(true) && !self.holds(scope)
     }
 
-    fn evaluate_once(&self, scope: &dyn Scope) -> Result<bool, EvalError> {
-        let value = self.template.evaluate(scope)?;
+    /// Returns `path` in the letter case of the texts with which the condition compares the path, if that differs.
+    #[must_use]
+    pub fn respelled_path(&self, path: &str) -> Option<String> {
+        match self.target_use {
+            TargetUse::None => None,
+            TargetUse::Plain | TargetUse::Encoded => self.path_words.respell(path),
+        }
+    }
+
+    fn evaluate_once(&self, scope: &dyn Scope, is_inside_audience: bool) -> Result<bool, EvalError> {
+        let reading = Reading {
+            scope,
+            missing_values: self.missing_values,
+            is_inside_audience,
+        };
+        let value = match self.template.evaluate(&reading) {
+            Err(error)
+                if self.missing_values == MissingValues::TestsAreUnknown
+                    && error.is_use_of_null() =>
+            {
+                return Ok(false);
+            }
+            result => result?,
+        };
         let value = value.scalar();
         if value.is_null() || value.as_text().is_some_and(str::is_empty) {
             return Ok(false);

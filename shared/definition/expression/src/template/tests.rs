@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use super::{Condition, Piece, Template};
 use crate::{
-    scope::{Lookup, Scope, Segment, TimeAndRandom},
+    scope::{Lookup, MissingValues, Scope, Segment, TimeAndRandom},
     value::Value,
 };
 
@@ -14,6 +14,11 @@ impl Scope for Method {
     fn lookup(&self, variable: &str, path: &[Segment]) -> Lookup {
         match (variable, path) {
             ("request", [Segment::Key(key)]) if key.as_str() == "method" => Lookup::found("GET", 1),
+            ("claims", _) => {
+                let mut claims = crate::ValueMap::new();
+                claims.insert("roles", Value::list([Value::from("guest")]));
+                Lookup::found(claims, 0)
+            }
             ("request", _) => Lookup::NoProperty(0),
             _ => Lookup::Undefined,
         }
@@ -102,6 +107,67 @@ fn conditions_hold_only_for_true() {
         );
     }
     assert_eq!(Condition::compile("  #a +").unwrap_err().position, 6);
+}
+
+fn decide(source: &str, missing_values: MissingValues) -> Option<bool> {
+    let mut condition = Condition::compile(&format!("{{({source})}}")).unwrap();
+    condition.missing_values = missing_values;
+    condition.evaluate(&Method).ok()
+}
+
+#[test]
+fn a_test_of_a_missing_value_is_false_and_its_negation_selects_no_plan() {
+    for test in [
+        "#claims.a == 'x'",
+        "#claims.a[0] == 'x'",
+        "#claims.roles[1] == 'x'",
+        "#claims[#claims.a] == 'x'",
+        "#claims.a == #claims.b",
+        "#claims.a[0] + 'x' == #claims.b[0] + 'x'",
+        "#claims.a < 5",
+        "#claims.a.contains('x')",
+        "#claims.a.trim().isEmpty()",
+        "#claims.a.length() < 5",
+        "#claims.roles.contains(#claims.a)",
+        "#request.method.startsWith(#claims.a)",
+        "#claims.a matches '.*'",
+        "#claims.a.?[#this == 'x'].size() > 0",
+        "T(java.lang.Integer).parseInt(#claims.a[0]) < 5",
+        "#jsonPath(#claims.a, '$.b') == 1",
+    ] {
+        let negations = [format!("!({test})"), format!("({test}) == false")];
+        let results = |missing_values| {
+            [test, negations[0].as_str(), negations[1].as_str()]
+                .map(|source| decide(source, missing_values))
+        };
+        let of_step = results(MissingValues::TestsAreFalse);
+        assert_eq!(of_step, [false, true, true].map(Some), "{test}");
+        let of_plan = results(MissingValues::TestsAreUnknown);
+        assert_eq!(of_plan, [Some(false); 3], "{test}");
+    }
+}
+
+#[test]
+fn a_missing_value_is_still_null_and_other_failures_remain() {
+    for (source, of_step, of_plan) in [
+        ("#claims.a[0] != 'x'", Some(true), Some(false)),
+        ("#claims.a != #claims.b", Some(true), Some(false)),
+        ("#claims.a == null", Some(true), Some(true)),
+        ("null == #claims.a[0]", Some(true), Some(true)),
+        ("#claims.a != null", Some(false), Some(false)),
+        ("(#claims.a[0] ?: 'y') != 'x'", Some(true), Some(true)),
+        ("#claims.a == 'x' || true", Some(true), Some(true)),
+        ("!(#claims.a == 'x' && false)", Some(true), Some(true)),
+        ("#claims.a != 'x' && true", Some(true), Some(false)),
+        ("#request.method > 5", None, None),
+        ("#request.methd == 'GET'", None, None),
+        ("#claim.a == 'x'", None, Some(false)),
+    ] {
+        let results = [MissingValues::TestsAreFalse, MissingValues::TestsAreUnknown]
+            .map(|missing_values| decide(source, missing_values));
+        assert_eq!(results, [of_step, of_plan], "{source}");
+    }
+    assert_eq!(decide("#claims.a[0] != 'x'", MissingValues::Fail), None);
 }
 
 proptest! {

@@ -1,10 +1,11 @@
-//! Finds the conditions that start to fail requests when they cannot be evaluated, as after a change of edition.
+//! Finds the conditions that start to fail requests when they cannot be evaluated, and those whose mode changes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
-use tidegate_expression::UnguardedValues;
-use tidegate_model::api::{ApiKind, POLICY_CONDITIONS, Selector};
+use tidegate_model::api::{
+    ApiKind, ConditionMode, POLICY_CONDITIONS, Selector, depends_on_client_values,
+};
 use tidegate_policies::normalized;
 
 use crate::{
@@ -22,6 +23,7 @@ pub(crate) fn compare_conditions<'a>(before: Running<'a>, after: Running<'a>) ->
     let mut failing = subtract(count(after, true), &count(before, true));
     // The texts need not be equal, because the same change may edit the condition.
     failing.retain(|policy, _| no_longer_skipped.contains_key(policy));
+    let modes = modes(after);
     failing
         .into_iter()
         .map(|(policy, texts)| {
@@ -31,12 +33,55 @@ pub(crate) fn compare_conditions<'a>(before: Running<'a>, after: Running<'a>) ->
             };
             let clause =
                 format!("{owner} fails requests for which its condition cannot be evaluated");
-            let can_fail = texts
-                .keys()
-                .any(|text| UnguardedValues::of_condition(text).is_some());
+            let can_fail = texts.keys().any(|text| {
+                depends_on_client_values(text)
+                    && !modes.contains(&(text.as_str(), ConditionMode::Safe))
+            });
             Finding::new(FindingKind::ProtectionChanged, subject, &clause).breaking(can_fail)
         })
+        .chain(changed_mode(before, after))
         .collect()
+}
+
+/// Reports a condition that keeps its text and gets other rules, as in the first deployment with the safe default.
+fn changed_mode(before: Running<'_>, after: Running<'_>) -> Option<Finding> {
+    let (old, new) = (modes(before), modes(after));
+    let (_, mode) = new
+        .iter()
+        .find(|(text, mode)| !old.contains(&(*text, *mode)) && old.contains(&(*text, other(*mode))))?;
+    let clause = match mode {
+        ConditionMode::Safe => "a test of a missing value becomes false, so a step or a plan may apply to other requests",
+        ConditionMode::Gravitee => "a condition fails for a missing value, so a step or a plan may apply to other requests",
+    };
+    Some(Finding::new(FindingKind::ProtectionChanged, Subject::Api, clause).breaking(false))
+}
+
+fn other(mode: ConditionMode) -> ConditionMode {
+    match mode {
+        ConditionMode::Gravitee => ConditionMode::Safe,
+        ConditionMode::Safe => ConditionMode::Gravitee,
+    }
+}
+
+/// Lists the conditions of plans, flows and steps, each with its mode.
+fn modes(running: Running<'_>) -> BTreeSet<(&str, ConditionMode)> {
+    let mut modes = BTreeSet::new();
+    for plan in &running.api.plans {
+        let rules = plan.selection_rule.iter();
+        modes.extend(rules.map(|rule| (rule.trim(), plan.condition_mode)));
+    }
+    for flow in all_flows(running) {
+        for selector in &flow.selectors {
+            if let Selector::Condition { condition, mode, .. } = selector {
+                modes.insert((condition.trim(), *mode));
+            }
+        }
+    }
+    for step in all_steps(running) {
+        let texts = step.condition.iter().chain(&step.message_condition);
+        modes.extend(texts.map(|text| (text.trim(), step.condition_mode)));
+    }
+    modes
 }
 
 /// Keeps the conditions that occur more often than in `other`.
@@ -62,6 +107,7 @@ fn count(running: Running<'_>, fails: bool) -> Counts<'_> {
         if let Selector::Condition {
             condition,
             on_expression_error,
+            ..
         } = selector
             && on_expression_error.fails() == fails
             && !is_kafka

@@ -46,7 +46,7 @@ pub use endpoint::{
     Endpoint, EndpointGroup, EndpointServices, HTTP_PROXY, LLM_PROXY, MCP_PROXY, Service,
     is_http_connector,
 };
-pub use fields::POLICY_CONDITIONS;
+pub use fields::{POLICY_CONDITIONS, depends_on_client_values};
 pub use flow::{Flow, PHASE_FIELDS, SHARED_POLICY_GROUP, Step};
 pub use health_check::{
     HTTP_HEALTH_CHECK, HealthCheckConfiguration, HealthCheckRule, TCP_HEALTH_CHECK,
@@ -81,7 +81,7 @@ pub use plan_paths::PlanPaths;
 pub use property::Property;
 pub use resource::Resource;
 pub use route_listener::{RouteConsent, RouteListener};
-pub use selector::{OnExpressionError, PathOperator, Selector};
+pub use selector::{ConditionMode, OnExpressionError, PathOperator, Selector};
 pub use settings::{
     Analytics, ApiServices, Failover, FlowExecution, FlowMode, ResponseTemplate, ResponseTemplates,
 };

@@ -41,6 +41,8 @@ pub enum Selector {
         condition: String,
         /// What happens if it fails to evaluate.
         on_expression_error: OnExpressionError,
+        /// The rules by which it is evaluated.
+        mode: ConditionMode,
     },
     /// By the method of an MCP message.
     Mcp {
@@ -101,6 +103,21 @@ impl OnExpressionError {
     }
 }
 
+/// The rules by which a condition is evaluated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ConditionMode {
+    /// Using a missing value fails, and only [`OnExpressionError`] decides what follows from a failure.
+    #[default]
+    Gravitee,
+    /// A test of a missing value is false, and no failure skips a step that rejects or withholds something.
+    Safe,
+}
+
+impl Label for ConditionMode {
+    const LABELS: &'static [(&'static str, Self)] =
+        &[("gravitee", Self::Gravitee), ("safe", Self::Safe)];
+}
+
 impl Selector {
     pub(super) fn read(at: &JsonCursor<'_>) -> Option<Self> {
         at.fields()?;
@@ -138,6 +155,7 @@ impl Selector {
                 condition: at.required_text(&selector::condition, limits::LONG_TEXT),
                 on_expression_error: at
                     .label(&selector::onExpressionError, OnExpressionError::Default),
+                mode: at.label(&selector::conditionMode, ConditionMode::Gravitee),
             },
             "mcp" => Self::Mcp {
                 methods: items(&selector::methods),

@@ -1,7 +1,8 @@
 //! Recognises the steps that deny access or reject content.
 
+use serde_json::Value;
 use tidegate_model::api::Step;
-use tidegate_policy::{Placement, Protection};
+use tidegate_policy::{Placement, Protection, RegisteredPolicy};
 
 use crate::{
     configuration::normalized,
@@ -22,15 +23,20 @@ pub fn denies_access(steps: &[Step], groups: &dyn PolicyGroups) -> bool {
         else {
             return false;
         };
-        match policy.declaration().protection {
-            Protection::Access => true,
-            Protection::Routing | Protection::Custom | Protection::Validation => {
-                let report = policy.check(&configuration, &Placement::default());
-                report.protection == Protection::Access
-                    || (report.protection == Protection::Validation
-                        && !report.checks_only_client_method)
-            }
-            Protection::None | Protection::Limit => false,
-        }
+        policy_denies(policy, &configuration)
     })
+}
+
+/// The same for one policy with its normalised configuration.
+pub(super) fn policy_denies(policy: &dyn RegisteredPolicy, configuration: &Value) -> bool {
+    match policy.declaration().protection {
+        Protection::Access => true,
+        Protection::Routing | Protection::Custom | Protection::Validation => {
+            let report = policy.check(configuration, &Placement::default());
+            report.protection == Protection::Access
+                || (report.protection == Protection::Validation
+                    && !report.checks_only_client_method)
+        }
+        Protection::None | Protection::Limit => false,
+    }
 }

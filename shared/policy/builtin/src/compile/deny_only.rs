@@ -62,6 +62,10 @@ impl DenyOnly {
 }
 
 impl AsyncPolicy for DenyOnly {
+    fn on_skipped(&self, phase: Phase, condition: &Condition, exchange: &mut Exchange) {
+        self.policy.on_skipped(phase, condition, exchange);
+    }
+
     fn ignores_body(&self, phase: Phase, exchange: &Exchange) -> bool {
         self.policy.ignores_body(phase, exchange)
     }

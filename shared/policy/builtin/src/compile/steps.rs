@@ -3,17 +3,23 @@
 use std::sync::Arc;
 
 use serde_json::Value;
-use tidegate_expression::{Condition, ConditionEffect, Requirements};
-use tidegate_model::{Violation, api::Step};
+use tidegate_expression::{Condition, ConditionEffect, MissingValues, Requirements};
+use tidegate_model::{
+    Violation,
+    api::{ConditionMode, Step},
+};
 use tidegate_policy::{
-    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, Protection,
+    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, PolicyKind as _, Protection,
     RegisteredPolicy,
 };
 
-use super::{config_errors::collect_errors, denial::denies_access, deny_only::restricted};
+use super::{config_errors::collect_errors, denial::denies_access, deny_only::restricted, safeguard::Safeguard};
 use crate::{
     configuration::normalized,
-    kafka::support::{Conditional, RecordCondition},
+    kafka::{
+        kafka_message_filtering::KafkaMessageFiltering,
+        support::{Conditional, RecordCondition},
+    },
     registry::{find, find_security, nearest},
     routing::shared_policy_group::{Group, NoGroups, PolicyGroups, phase_of},
 };
@@ -100,8 +106,7 @@ pub fn compile_wrapped_steps(
         };
         let result = result.and_then(|compiled| {
             compiled
-                .map(restricted)
-                .map(|compiled| with_message_condition(compiled, step, &path, ctx.phase))
+                .map(|compiled| with_conditions(compiled, step, &path, ctx.phase, groups))
                 .transpose()
         });
         let location = StepLocation {
@@ -249,19 +254,49 @@ fn compile_group(
     })
 }
 
-/// Applies the `messageCondition` and `onExpressionError` of a step in a message phase.
-fn with_message_condition(
+/// Returns whether a Kafka filter would deliver the records that it cannot read.
+fn delivers_unreadable(step: &Step) -> bool {
+    step.policy == KafkaMessageFiltering::NAME
+        && normalized(&step.configuration)
+            .is_ok_and(|configuration| configuration["excludeMessagesOnError"].is_null())
+}
+
+/// Returns whether a failure of the step's conditions fails the request, the message or the record.
+fn is_strict(compiled: &CompiledStep, step: &Step, groups: &dyn PolicyGroups) -> bool {
+    let must_not_be_skipped = || match compiled.policy {
+        CompiledPolicy::Kafka(_) => delivers_unreadable(step),
+        CompiledPolicy::Inline(_) | CompiledPolicy::Async(_) => {
+            Safeguard::of_steps(std::slice::from_ref(step), groups) == Safeguard::Withholds
+        }
+    };
+    // Skipping encryption because a condition fails would store plaintext.
+    step.on_expression_error.fails()
+        || compiled.is_encryption()
+        || (step.condition_mode == ConditionMode::Safe && must_not_be_skipped())
+}
+
+/// Applies the `conditionMode` and `onExpressionError` of a step, and in a message phase its `messageCondition`.
+fn with_conditions(
     mut compiled: CompiledStep,
     step: &Step,
     path: &str,
     phase: Phase,
+    groups: &dyn PolicyGroups,
 ) -> Result<CompiledStep, Violation> {
     let source = step.message_condition.as_deref();
-    // Skipping encryption because a condition fails would store plaintext.
-    let rejects_unreadable = step.on_expression_error.fails() || compiled.is_encryption();
-    if let Some(condition) = &mut compiled.condition {
-        condition.is_strict |= rejects_unreadable;
-    }
+    let rejects_unreadable = is_strict(&compiled, step, groups);
+    // A missing value must not skip encryption or a Kafka step either.
+    let accepts_missing = step.condition_mode == ConditionMode::Safe
+        && !compiled.is_encryption()
+        && !matches!(compiled.policy, CompiledPolicy::Kafka(_));
+    let with_rules = |mut condition: Condition| {
+        if accepts_missing {
+            condition.missing_values = MissingValues::TestsAreFalse;
+        }
+        condition.strict(rejects_unreadable)
+    };
+    compiled.condition = compiled.condition.take().map(with_rules);
+    let mut compiled = restricted(compiled);
     if !phase.is_per_message() || (source.is_none() && !rejects_unreadable) {
         return Ok(compiled);
     }
@@ -269,7 +304,7 @@ fn with_message_condition(
     let condition = source
         .map(|source| compile_condition(source, &path))
         .transpose()?
-        .map(|condition| condition.strict(rejects_unreadable));
+        .map(with_rules);
     if let CompiledPolicy::Kafka(policy) = compiled.policy {
         let condition = condition.zip(source).map(|(condition, source)| {
             RecordCondition::new(compiled.policy_id, "messageCondition", source, condition)
@@ -306,7 +341,6 @@ fn condition_around(
 ) -> Result<Option<Condition>, Violation> {
     let mut condition = condition_of(step, path)?;
     if let Some(condition) = &mut condition {
-        condition.is_strict = step.on_expression_error.fails();
         if denies_access(inner, &NoGroups) {
             condition.effect = ConditionEffect::Denies;
         }

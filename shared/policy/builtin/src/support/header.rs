@@ -9,7 +9,7 @@ use serde::Deserialize;
 use tidegate_expression::{Requirements, SECRETS, Scope, Template, Text};
 use tidegate_policy::{ConfigError, Headers};
 
-use super::caller_value::reads_caller;
+use super::caller_value::CallerValue;
 
 /// A header with a value that may contain expressions.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -29,7 +29,7 @@ pub(crate) struct CompiledHeader {
     name: HeaderName,
     spelling: Text,
     source: Source,
-    reads_caller: bool,
+    caller_value: CallerValue,
 }
 
 #[derive(Clone, Debug)]
@@ -53,7 +53,7 @@ pub(crate) fn compile_headers(
         let value_path = format!("{path}[{index}].value");
         let template = ConfigError::template(value_path.as_str(), value)?;
         needs |= template.needs();
-        let reads_caller = reads_caller(&template);
+        let caller_value = CallerValue::of(&template, value);
         let source = match template.as_literal() {
             Some(text) => Source::Literal(header_value(text).ok_or_else(|| {
                 ConfigError::new(
@@ -68,7 +68,7 @@ pub(crate) fn compile_headers(
             name,
             spelling: header.name.trim().into(),
             source,
-            reads_caller,
+            caller_value,
         });
     }
     Ok((compiled.into(), needs))
@@ -133,7 +133,12 @@ impl CompiledHeader {
 
     /// Whether its value [says who the caller is](super::caller_value).
     pub(crate) fn reads_caller(&self) -> bool {
-        self.reads_caller
+        self.caller_value != CallerValue::None
+    }
+
+    /// How much its value says about the caller.
+    pub(crate) fn caller_value(&self) -> CallerValue {
+        self.caller_value
     }
 
     /// The header that is set.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 use tidegate_expression::Condition;
-use tidegate_model::api::{OnExpressionError, Step};
+use tidegate_model::api::{ConditionMode, OnExpressionError, Step};
 use tidegate_policy::{
     Chain, CompileContext, CompiledPolicy, KafkaBatch, KafkaPolicy as _, KafkaStep, KafkaVerdict,
     Phase,
@@ -27,6 +27,7 @@ fn step(policy: &str, configuration: Value, condition: Option<&str>) -> Step {
         condition: None,
         message_condition: condition.map(str::to_owned),
         on_expression_error: OnExpressionError::Default,
+        condition_mode: ConditionMode::Gravitee,
     }
 }
 

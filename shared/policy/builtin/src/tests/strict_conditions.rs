@@ -4,7 +4,7 @@ use std::{fs, path::Path, sync::Arc};
 
 use futures::executor::block_on;
 use serde_json::{Value, json};
-use tidegate_model::api::{OnExpressionError, POLICY_CONDITIONS, Step};
+use tidegate_model::api::{ConditionMode, OnExpressionError, POLICY_CONDITIONS, Step};
 use tidegate_policy::{AiCall, Chain, CompileContext, McpCall, Outcome, Phase};
 
 use crate::{
@@ -25,6 +25,7 @@ fn strict(policy: &str, configuration: Value, condition: Option<&str>, phase: Ph
         condition: None,
         message_condition: condition.map(str::to_owned),
         on_expression_error: OnExpressionError::Fail,
+        condition_mode: ConditionMode::Gravitee,
     };
     let ctx = CompileContext {
         phase,

@@ -1,6 +1,6 @@
 //! A sequence of compiled steps.
 
-use tidegate_expression::Requirements;
+use tidegate_expression::{Condition, Requirements};
 
 use super::step::CompiledStep;
 use crate::{
@@ -57,6 +57,13 @@ impl Chain {
         services: &Services,
     ) -> impl Future<Output = Outcome> {
         Self::run_steps(&self.steps, phase, exchange, services)
+    }
+
+    /// Tells every policy that `condition`, which decides on the whole chain, does not hold.
+    pub fn skip(&self, phase: Phase, condition: &Condition, exchange: &mut Exchange) {
+        for step in &self.steps {
+            step.policy.on_skipped(phase, condition, exchange);
+        }
     }
 
     /// Runs a part of a chain, as [`Self::run`] does.

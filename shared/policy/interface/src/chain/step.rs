@@ -66,7 +66,7 @@ impl CompiledStep {
         };
         match self.applies(exchange) {
             Ok(true) => {}
-            Ok(false) => return Outcome::Continue,
+            Ok(false) => return self.skip(phase, exchange),
             Err(failure) => return Outcome::Fail(failure),
         }
         match phase {
@@ -116,11 +116,19 @@ impl CompiledStep {
         outcome
     }
 
+    /// Tells the policy that the step's condition does not hold, and continues.
+    pub fn skip(&self, phase: Phase, exchange: &mut Exchange) -> Outcome {
+        if let Some(condition) = &self.condition {
+            self.policy.on_skipped(phase, condition, exchange);
+        }
+        Outcome::Continue
+    }
+
     /// Runs a step that does no I/O.
     fn run_inline(&self, phase: Phase, exchange: &mut Exchange) -> Outcome {
         match self.applies(exchange) {
             Ok(true) => {}
-            Ok(false) => return Outcome::Continue,
+            Ok(false) => return self.skip(phase, exchange),
             Err(failure) => return Outcome::Fail(failure),
         }
         match (&self.policy, phase) {

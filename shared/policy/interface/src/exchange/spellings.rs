@@ -14,7 +14,8 @@ impl Exchange {
         self.request.path.interpretations().nth(1).is_some() || self.has_encoded_target()
     }
 
-    /// Returns whether a condition holds for another interpretation of the path, or after the path and the query are decoded.
+    /// Returns whether a condition holds for another interpretation of the path, after the path and the query are decoded, or
+    /// for the path in the condition's letter case.
     #[must_use]
     pub fn holds_for_other_spelling(&self, condition: &Condition) -> bool {
         let decodes = match condition.target_use() {
@@ -29,10 +30,17 @@ impl Exchange {
                 is_decoded,
             })
         };
+        let holds_respelled = |path_info: &str, is_decoded| {
+            let respelled = condition.respelled_path(path_info);
+            respelled.is_some_and(|respelled| holds(&respelled, is_decoded))
+        };
+        let holds_decoded = |path_info: &str| {
+            let decoded = percent_decode_str(path_info).decode_utf8_lossy();
+            holds(&decoded, true) || holds_respelled(&decoded, true)
+        };
         let paths = || self.request.path.interpretations();
         paths().skip(1).any(|path| holds(path, false))
-            || (decodes
-                && paths().any(|path| holds(&percent_decode_str(path).decode_utf8_lossy(), true)))
+            || paths().any(|path| holds_respelled(path, false) || (decodes && holds_decoded(path)))
     }
 
     fn has_encoded_target(&self) -> bool {

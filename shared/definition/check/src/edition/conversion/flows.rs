@@ -9,7 +9,8 @@ use super::{
 use crate::edition::inference::items;
 
 /// What a flow need not repeat once it has its short forms, in the order in which it is omitted.
-pub(super) const IMPLIED: [&str; 7] = [
+pub(super) const IMPLIED: [&str; 8] = [
+    "selectors.*.channelOperator",
     "selectors.*.pathOperator",
     "target.url",
     "target.timeout",

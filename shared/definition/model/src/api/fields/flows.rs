@@ -4,9 +4,9 @@ use super::conditions::{
     BELOW_LISTENER, CAN_BE_CHOSEN, COVERS_PHASES, IN_HTTP_PROXIES, IN_ORGANIZATION,
     NAMES_ENTRYPOINTS, ON_MESSAGES, OVER_HTTP,
 };
-use super::step_conditions::{COULD_SKIP, EVALUATES_CONDITIONS};
+use super::step_conditions::{COULD_SKIP, EVALUATES_CONDITIONS, READS_CLIENT_VALUES};
 use crate::{
-    api::{OnExpressionError, PathOperator},
+    api::{ConditionMode, OnExpressionError, PathOperator},
     schema::{
         Applies::{Unless, With},
         DefaultValue, Registry,
@@ -51,6 +51,7 @@ object! {
         /// The path. It can have parameters, as in `/orders/:id`.
         path: Text.or("/").applies(&[With("type", &["http"]), BELOW_LISTENER]),
         /// How the path is compared. For `/api`, `STARTS_WITH` also matches `/apiary`, and `SEGMENTS` only `/api` and the paths below it.
+        /// `tidegate/v2` writes `SEGMENTS`, unless the flow has a step that protects.
         pathOperator: choice::<PathOperator>().applies(&[With("type", &["http"])]).value_since(&[("SEGMENTS", 8)]),
         /// The headers that the request must have, each with exactly this value.
         headers: Map(&Scalar).applies(&[With("type", &["http"])]).since(8),
@@ -58,7 +59,7 @@ object! {
         methods: TEXTS.applies(&[With("type", &["http", "mcp"])]),
         /// The path, or the channel of a webhook.
         channel: Text.or("/").applies(&[With("type", &["channel"]), BELOW_LISTENER]),
-        /// How the channel is compared.
+        /// How the channel is compared, with the same values and defaults.
         channelOperator: choice::<PathOperator>().applies(&[With("type", &["channel"])]).value_since(&[("SEGMENTS", 8)]),
         /// The directions. By default both match.
         operations: List(&Words(&["publish", "subscribe"])).applies(&[With("type", &["channel"]), COVERS_PHASES]),
@@ -66,8 +67,11 @@ object! {
         entrypoints: TEXTS.applies(&[With("type", &["channel"]), NAMES_ENTRYPOINTS]),
         /// An expression, such as `{#request.method == 'GET'}`.
         condition: Text.applies(&[With("type", &["condition"])]),
-        /// With `fail`, the request fails if `condition` cannot be evaluated. Otherwise the flow is skipped.
+        /// With `fail`, the request fails if `condition` cannot be evaluated. Otherwise the flow is skipped, unless `conditionMode` forbids that.
         onExpressionError: choice::<OnExpressionError>().in_v2(DefaultValue::Text("fail")).applies(&[With("type", &["condition"])]),
+        /// With `safe`, a test of a missing value is false, and no failure skips a step that rejects or withholds something. With
+        /// `gravitee`, using a missing value fails.
+        conditionMode: choice::<ConditionMode>().safe_default(DefaultValue::Text("safe")).applies(&[With("type", &["condition"])]).v2_when(&[READS_CLIENT_VALUES]).since(9),
     }
 
     step {
@@ -84,8 +88,11 @@ object! {
         /// The same for each message.
         messageCondition: Text.applies(&[ON_MESSAGES]),
         /// With `fail`, the request or message fails if a condition or filter of the step cannot be evaluated, and a Kafka record is
-        /// rejected if the step cannot read it. Otherwise the step is skipped, or its policy decides.
+        /// rejected if the step cannot read it. Otherwise the step is skipped, unless its policy or `conditionMode` forbids that.
         onExpressionError: choice::<OnExpressionError>().in_v2(DefaultValue::Text("fail")).applies(&[EVALUATES_CONDITIONS]).v2_when(&[COULD_SKIP]),
+        /// With `safe`, a test of a missing value is false, and no failure skips a step that rejects or withholds something. With
+        /// `gravitee`, using a missing value fails.
+        conditionMode: choice::<ConditionMode>().safe_default(DefaultValue::Text("safe")).applies(&[EVALUATES_CONDITIONS]).v2_when(&[READS_CLIENT_VALUES]).since(9),
         /// The settings of the policy.
         configuration: Plugin(Registry::Policies).applies(&[Unless("sharedPolicyGroupRef", &[])]),
         /// The `name` of a shared policy group that runs in place of the step.

@@ -1,9 +1,10 @@
-//! Where the `onExpressionError` of a step matters.
+//! Where `onExpressionError` and `conditionMode` matter.
 
 use serde_json::Value;
 
 use crate::{
     codes::NoticeCode,
+    lenient::Lenient as _,
     schema::{
         ApiType,
         Applies::{self, If},
@@ -44,6 +45,43 @@ pub(super) const COULD_SKIP: Applies<'_> = If(&Condition {
             && !is_configured(at, &["excludeMessagesOnError"])
     },
 });
+
+pub(super) const READS_CLIENT_VALUES: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "to conditions that read a value which can be missing or malformed, and to Kafka filters",
+    remedy: "Remove it.",
+    holds: |at| {
+        let reads = |name: &str| depends_on_client_values(<&str>::of(at.sibling(name)));
+        if <&str>::of(at.sibling("policy")) == "kafka-message-filtering" {
+            return <&str>::of(at.sibling("onExpressionError")) != "fail"
+                && !is_configured(at, &["excludeMessagesOnError"]);
+        }
+        let is_in_request = at.ancestor("request").or(at.ancestor("response")).is_some();
+        let of_step = reads("condition") || (reads("messageCondition") && !is_in_request);
+        // No failure skips another step of a Kafka API.
+        reads("selectionRule") || (of_step && at.api_type() != Some(ApiType::Kafka))
+    },
+});
+
+/// Returns `false` if a condition reads nothing that a client can omit or malform. It errs towards `true`.
+#[must_use]
+pub fn depends_on_client_values(condition: &str) -> bool {
+    let marks = [
+        "[",
+        "T(",
+        "#message",
+        "#subscription",
+        ".attributes",
+        ".content",
+        "Content",
+        ".headers",
+        ".params",
+        ".pathParams",
+        ".ssl",
+        ".substring",
+    ];
+    marks.iter().any(|mark| condition.contains(*mark))
+}
 
 fn has_own_condition(at: &Setting<'_>) -> bool {
     !is_blank(at.sibling("condition")) || !is_blank(at.sibling("messageCondition"))

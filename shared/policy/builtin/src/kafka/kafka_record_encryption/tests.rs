@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use tidegate_expression::TimeAndRandom;
 use tidegate_model::{
     RECORD_ENCRYPTION as NAME,
-    api::{OnExpressionError, Step},
+    api::{ConditionMode, OnExpressionError, Step},
 };
 use tidegate_policy::{
     ApiInfo, ApiSecrets, CompileContext, CompiledPolicy, ENCRYPTION_HEADER, KafkaRecord,
@@ -318,6 +318,7 @@ fn a_step_of_a_flow_offers_its_cipher_unless_it_has_a_message_condition() {
             condition: None,
             message_condition: condition.map(str::to_owned),
             on_expression_error: OnExpressionError::Default,
+            condition_mode: ConditionMode::Gravitee,
         };
         let flow = compile_steps(&[step], "publish", &kafka_context(PUBLISH), &NoGroups).unwrap();
         let mut connection = connection();

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use futures::FutureExt as _;
 use http::StatusCode;
-use tidegate_expression::Requirements;
+use tidegate_expression::{Condition, Requirements};
 use tidegate_model::asset::{GroupPhase, SharedPolicyGroup};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BindError, BodyUse, CallerUse, Chain, Check, CompileContext, Compiled,
@@ -136,6 +136,10 @@ impl KafkaPolicy for Group {
 }
 
 impl AsyncPolicy for Group {
+    fn on_skipped(&self, phase: Phase, condition: &Condition, exchange: &mut Exchange) {
+        self.chain.skip(phase, condition, exchange);
+    }
+
     fn is_encryption(&self) -> bool {
         self.chain.steps().iter().any(|step| step.is_encryption())
     }

@@ -1,15 +1,15 @@
 //! Compiles and runs the `transform-headers` policy.
 
-use http::{HeaderName, StatusCode};
+use http::{HeaderName, StatusCode, header::AUTHORIZATION};
+use tidegate_expression::Condition;
 use tidegate_model::api::ApiKind;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, Headers, InlinePolicy, Outcome, Placement, PolicyKind, Protection,
+    Exchange, Failure, Headers, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection,
     StepReport, are_lookalike_names,
 };
 
 use super::config::TransformHeadersConfig;
-use crate::support::caller_value::{SEARCHED_MAX, WrittenValue};
 use crate::support::half::{MessageSide, WITH_MESSAGES};
 use crate::support::header::{CompiledHeader, compile_headers, compile_names};
 
@@ -76,29 +76,6 @@ fn check_placement<R: OnRecords>(
 ) {
     if placement.api == Some(ApiKind::Native) {
         R::check_for_records(config, placement, report);
-        return;
-    }
-    let is_set = |name: &str| {
-        config
-            .add_headers
-            .iter()
-            .any(|set| set.name.eq_ignore_ascii_case(name))
-    };
-    for (list, headers) in [
-        ("addHeaders", &config.add_headers),
-        ("appendHeaders", &config.append_headers),
-    ] {
-        for (index, header) in headers.iter().enumerate().take(SEARCHED_MAX) {
-            let written = WrittenValue {
-                path: format!("configuration.{list}[{index}]"),
-                name: &header.name,
-                source: header.value.as_deref(),
-                is_appended: !is_set(&header.name),
-            };
-            report
-                .notices
-                .extend(written.check(placement, "removeHeaders"));
-        }
     }
 }
 
@@ -130,7 +107,12 @@ impl Transformation {
                     Some(value) if replaces => {
                         side.headers_mut(exchange).put(header.name(), &value)
                     }
-                    Some(value) => header.add(value, side.headers_mut(exchange))?,
+                    Some(value) => {
+                        if is_request && header.reads_caller() {
+                            exchange.request.remove_received_header(header.name());
+                        }
+                        header.add(value, side.headers_mut(exchange))?;
+                    }
                     None if is_request && (replaces || header.reads_caller()) => {
                         exchange.request.remove_received_header(header.name());
                     }
@@ -174,6 +156,8 @@ impl Transformation {
                     (Some(value), Some(message)) => {
                         if replaces {
                             message.headers.remove(name);
+                        } else if header.reads_caller() {
+                            message.headers.remove_received(name);
                         }
                         message
                             .headers
@@ -199,6 +183,22 @@ impl Transformation {
 }
 
 impl InlinePolicy for Transformation {
+    fn on_skipped(&self, phase: Phase, condition: &Condition, exchange: &mut Exchange) {
+        // An endpoint verifies a credential itself, and may rely on getting the client's.
+        let reserved = self.set.iter().chain(&self.add).filter(|header| {
+            header.caller_value().is_reserved(condition) && *header.name() != AUTHORIZATION
+        });
+        for header in reserved {
+            if phase == Phase::Request {
+                exchange.request.remove_received_header(header.name());
+            } else if phase == Phase::MessageRequest
+                && let Some(message) = &mut exchange.message
+            {
+                message.headers.remove_received(header.spelling());
+            }
+        }
+    }
+
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         outcome(self.apply(exchange, MessageSide::Request))
     }

@@ -1,15 +1,15 @@
 //! Compiles and runs the `transform-queryparams` policy.
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use tidegate_expression::{Requirements, Template, Text};
+use tidegate_expression::{Condition, Requirements, Template, Text};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, InlinePolicy, Outcome, Phase, Placement, PolicyKind, Protection, StepReport,
+    Exchange, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::TransformQueryparamsConfig;
 use crate::support::{
-    caller_value::{SEARCHED_MAX, WrittenValue, reads_caller},
+    caller_value::CallerValue,
     failures::internal_error,
 };
 
@@ -39,22 +39,22 @@ impl PolicyKind for TransformQueryparams {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
+    const CHECKS: &'static [Check<Self::Config>] = &[];
     type Config = TransformQueryparamsConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let mut needs = Requirements::NONE;
         let mut set = Vec::with_capacity(config.add_query_parameters.len());
         for (index, parameter) in config.add_query_parameters.iter().enumerate() {
-            let (false, Some(value)) = (parameter.name.trim().is_empty(), &parameter.value) else {
+            let (false, Some(source)) = (parameter.name.trim().is_empty(), &parameter.value) else {
                 continue;
             };
             let path = format!("addQueryParameters[{index}].value");
-            let value = ConfigError::template(path, value)?;
+            let value = ConfigError::template(path, source)?;
             needs |= value.needs();
             set.push(Parameter {
                 name: parameter_name(&parameter.name),
-                reads_caller: reads_caller(&value),
+                caller_value: CallerValue::of(&value, source),
                 value,
                 keeps_values: parameter.append_to_existing_array,
             });
@@ -72,30 +72,6 @@ impl PolicyKind for TransformQueryparams {
     }
 }
 
-fn check_placement(
-    config: &TransformQueryparamsConfig,
-    placement: &Placement<'_>,
-    report: &mut StepReport,
-) {
-    let parameters = &config.add_query_parameters;
-    let is_set = |name: &str| {
-        parameters
-            .iter()
-            .any(|set| set.name == name && !set.append_to_existing_array)
-    };
-    for (index, parameter) in parameters.iter().enumerate().take(SEARCHED_MAX) {
-        let written = WrittenValue {
-            path: format!("configuration.addQueryParameters[{index}]"),
-            name: &parameter.name,
-            source: parameter.value.as_deref(),
-            is_appended: !config.clear_all && !is_set(&parameter.name),
-        };
-        report
-            .notices
-            .extend(written.check(placement, "removeQueryParameters"));
-    }
-}
-
 #[derive(Debug)]
 struct Transformation {
     clears: bool,
@@ -107,11 +83,19 @@ struct Transformation {
 struct Parameter {
     name: Text,
     value: Template,
-    reads_caller: bool,
+    caller_value: CallerValue,
     keeps_values: bool,
 }
 
 impl InlinePolicy for Transformation {
+    fn on_skipped(&self, _phase: Phase, condition: &Condition, exchange: &mut Exchange) {
+        for parameter in &self.set {
+            if parameter.caller_value.is_reserved(condition) {
+                exchange.request.query.remove_received(&parameter.name);
+            }
+        }
+    }
+
     /// Each value sees the parameters as the ones before it left them.
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         if self.clears {
@@ -127,13 +111,12 @@ impl InlinePolicy for Transformation {
                 Ok(None) | Err(_) => None,
             };
             let query = &mut exchange.request.query;
-            let is_appended = parameter.keeps_values && value.is_some();
-            if is_appended {
+            if parameter.keeps_values && value.is_some() {
                 query.append(parameter.name.clone(), value);
             } else if value.is_some() {
                 query.set(&parameter.name, value);
             }
-            if !parameter.keeps_values || (parameter.reads_caller && !is_appended) {
+            if !parameter.keeps_values || parameter.caller_value != CallerValue::None {
                 query.remove_received(&parameter.name);
             }
         }
