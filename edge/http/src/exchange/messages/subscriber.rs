@@ -24,7 +24,7 @@ impl Subscriber {
     /// One user among those with this client identifier.
     pub(super) fn of_user(client_identifier: &str, user: &str) -> Self {
         let digest = digest::digest(&digest::SHA256, user.as_bytes());
-        let bytes = digest.as_ref().first_chunk().copied().unwrap_or_default();
+        let bytes: [u8; 16] = digest.as_ref().first_chunk().copied().unwrap_or_default();
         // The user comes last, because a client chooses how its identifier begins.
         Self::shared(&format!("{client_identifier}-{:032x}", u128::from_be_bytes(bytes)))
     }
