@@ -19,7 +19,7 @@ use super::{
     body_limit::limited,
     ejection::AwaitedCall,
     redirect::SentRequest,
-    request_head::build_head,
+    request_head::{build_head, sign_head},
     transfer::{EndpointCall, ResponseReader, Transfer},
 };
 use crate::{
@@ -120,6 +120,7 @@ pub(super) async fn attempt_at<'s>(
     let mut parts = build_head(exchange, &destination, token)?;
     adapt_headers(&mut parts, exchange, transfer, &destination);
     complete_head(&mut parts, exchange, transfer);
+    sign_head(&mut parts, exchange, &destination)?;
     let spans = transfer.spans.as_deref_mut();
     let span = spans.and_then(|spans| spans.attempt(&endpoint.name, target, &mut parts));
     let body = start_body(&parts, exchange, transfer, &destination)?;

@@ -6,6 +6,7 @@ use http::{
         ACCEPT_ENCODING, AUTHORIZATION, CONTENT_LENGTH, HOST, PROXY_AUTHENTICATE,
         PROXY_AUTHORIZATION, TRAILER, UPGRADE,
     },
+    uri::PathAndQuery,
 };
 use tidegate_edge_core::error_keys;
 use tidegate_edge_transport::{
@@ -13,7 +14,7 @@ use tidegate_edge_transport::{
     upstream::{TargetPath, upstream_target},
 };
 use tidegate_expression::{Text, Value};
-use tidegate_policy::{Exchange, Failure, Headers};
+use tidegate_policy::{Exchange, Failure, Headers, SentHead};
 
 use crate::{
     compression::restore_tags,
@@ -72,6 +73,26 @@ pub(super) fn build_head(
         headers,
         ..RequestParts::default()
     })
+}
+
+/// Lets the steps that sign the request sign its final head.
+#[inline]
+pub(super) fn sign_head(
+    parts: &mut RequestParts,
+    exchange: &Exchange,
+    destination: &Destination<'_>,
+) -> Result<(), Box<Failure>> {
+    for signer in &exchange.signers {
+        let parsed = parts.uri.path_and_query().map_or("/", PathAndQuery::as_str);
+        let head = SentHead {
+            method: &parts.method,
+            target: parts.raw_target.as_deref().unwrap_or(parsed),
+            authority: destination.target().authority(),
+            headers: &mut parts.headers,
+        };
+        signer.sign(&exchange.request, head)?;
+    }
+    Ok(())
 }
 
 /// Removes the request headers that must not reach the endpoint, and sets its configured ones.

@@ -14,6 +14,7 @@ use super::{
     request::ExchangeRequest,
     response::{ErrorInfo, ExchangeResponse, Invoker},
     scope,
+    signer::RequestSigner,
 };
 use crate::{
     EntrypointInfo, Message,
@@ -47,6 +48,8 @@ pub struct Exchange {
     pub invoker: Invoker,
     /// Interceptors around the invoker; the last one is outermost.
     pub interceptors: Vec<Arc<dyn Interceptor>>,
+    /// What signs each call of an endpoint, in order.
+    pub signers: Vec<Arc<dyn RequestSigner>>,
     /// The data that policies add to the access-log record; see [`Exchange::reporting_mut`].
     pub reporting: Option<Box<Reporting>>,
     /// The failure being rendered, for response templates.
@@ -90,6 +93,7 @@ impl Exchange {
             subscription: None,
             invoker: Invoker::Endpoint,
             interceptors: Vec::new(),
+            signers: Vec::new(),
             reporting: None,
             error: None,
             anonymous: None,

@@ -34,6 +34,10 @@ pub struct GenerateHttpSignatureConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
     pub headers: Vec<String>,
+    /// Whether the method, path, query and headers are signed as the endpoint gets them, and not as the step sees them.
+    #[schemars(extend("x-since" = 9, "x-safe-default" = true))]
+    #[schemars(extend("x-applies" = {"with": "headers"}))]
+    pub sign_sent_request: Option<bool>,
     /// Whether the time of signing is signed as `(created)`. Default true.
     #[schemars(extend("default" = true))]
     pub created: Option<bool>,

@@ -1,15 +1,18 @@
 //! Compiles and runs the `generate-http-signature` policy.
 
+use std::sync::Arc;
+
 use aws_lc_rs::hmac;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http::HeaderMap;
-use http::header::{AUTHORIZATION, DATE};
+use http::header::{AUTHORIZATION, CONTENT_LENGTH, DATE, HOST};
 use http::{HeaderName, HeaderValue, StatusCode};
 use tidegate_expression::Template;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
     Exchange, ExchangeRequest, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
+    RequestSigner, SentHead,
 };
 
 use super::config::GenerateHttpSignatureConfig;
@@ -73,6 +76,7 @@ impl PolicyKind for GenerateHttpSignature {
             algorithm: config.algorithm,
             fields: fields.into(),
             validity_ms: i64::from(validity) * 1000,
+            signs_sent_request: config.sign_sent_request == Some(true),
         };
         Ok(Compiled::inline(policy, needs))
     }
@@ -84,17 +88,14 @@ struct Signing {
     key_id: Template,
     secret: Template,
     algorithm: Algorithm,
-    fields: Box<[Field]>,
+    fields: Arc<[Field]>,
     validity_ms: i64,
+    signs_sent_request: bool,
 }
 
 impl Signing {
-    /// Writes the parameters of the signature, without the name of the scheme.
-    fn parameters(
-        &self,
-        request: &ExchangeRequest,
-        exchange: &Exchange,
-    ) -> Result<String, Box<Failure>> {
+    /// Evaluates the key for one exchange.
+    fn signer(&self, exchange: &Exchange) -> Result<Signer, Box<Failure>> {
         let text = |template: &Template, name: &str| match template.evaluate_text(exchange) {
             Ok(Some(text)) if !text.is_empty() => Ok(text.into_owned()),
             Ok(_) => Err(signing_failure(format!("{name} evaluates to nothing"))),
@@ -105,21 +106,59 @@ impl Signing {
             return Err(signing_failure("keyId has quotes"));
         }
         let secret = text(&self.secret, "secret")?;
+        Ok(Signer {
+            scheme: self.scheme,
+            key_id,
+            key: self.algorithm.key(secret.as_bytes()),
+            algorithm: self.algorithm,
+            fields: Arc::clone(&self.fields),
+            validity_ms: self.validity_ms,
+        })
+    }
+
+    fn sign_request(&self, exchange: &mut Exchange) -> Result<(), Box<Failure>> {
+        let signer = self.signer(exchange)?;
+        let request = &mut exchange.request;
+        let (name, value) = signer.header(request, request.path.raw())?;
+        request.headers.set(name.clone(), value.clone());
+        if self.signs_sent_request {
+            let renewal = Renewal {
+                signer,
+                name,
+                value,
+            };
+            exchange.signers.push(Arc::new(renewal));
+        }
+        Ok(())
+    }
+}
+
+/// A step's settings with the key of one exchange.
+#[derive(Debug)]
+struct Signer {
+    scheme: SignatureScheme,
+    key_id: String,
+    key: hmac::Key,
+    algorithm: Algorithm,
+    fields: Arc<[Field]>,
+    validity_ms: i64,
+}
+
+impl Signer {
+    /// Writes the parameters of the signature, without the name of the scheme.
+    fn parameters(&self, request: &ExchangeRequest, target: &str) -> Result<String, Box<Failure>> {
         let now_ms = i64::try_from(request.timestamp_ms).unwrap_or_default();
         let created = (now_ms / 1000).to_string();
         let expires = with_decimals(now_ms.saturating_add(self.validity_ms));
         let signed = PseudoHeaders {
-            // As in the reference engine, sign the path that the client requested, without the
-            // query.
-            target: request.path.raw(),
+            target,
             created: Some(&created),
             expires: Some(&expires),
         };
         let signed = signing_string(&self.fields, request, signed).map_err(missing)?;
-        let key = self.algorithm.key(secret.as_bytes());
-        let signature = STANDARD.encode(hmac::sign(&key, &signed));
+        let signature = STANDARD.encode(hmac::sign(&self.key, &signed));
         let names: Vec<&str> = self.fields.iter().map(Field::name).collect();
-        let mut parameters = format!("keyId=\"{key_id}\"");
+        let mut parameters = format!("keyId=\"{}\"", self.key_id);
         if self.fields.contains(&Field::Created) {
             parameters.push_str(&format!(",created={created}"));
         }
@@ -137,9 +176,9 @@ impl Signing {
     fn header(
         &self,
         request: &ExchangeRequest,
-        exchange: &Exchange,
+        target: &str,
     ) -> Result<(HeaderName, HeaderValue), Box<Failure>> {
-        let parameters = self.parameters(request, exchange)?;
+        let parameters = self.parameters(request, target)?;
         let (name, value) = match self.scheme {
             SignatureScheme::Authorization => (AUTHORIZATION, format!("Signature {parameters}")),
             SignatureScheme::Signature => (SIGNATURE, parameters),
@@ -147,6 +186,38 @@ impl Signing {
         let value = HeaderValue::from_str(&value)
             .map_err(|_error| signing_failure("keyId has control characters"))?;
         Ok((name, value))
+    }
+}
+
+/// Replaces the signature that the step has written by one of what is sent.
+#[derive(Debug)]
+struct Renewal {
+    signer: Signer,
+    name: HeaderName,
+    value: HeaderValue,
+}
+
+impl RequestSigner for Renewal {
+    fn sign(&self, request: &ExchangeRequest, head: SentHead<'_>) -> Result<(), Box<Failure>> {
+        // A later step, or the endpoint's own credential, has taken its place.
+        if head.headers.find(&self.name) != Some(self.value.as_bytes()) {
+            return Ok(());
+        }
+        let mut sent = ExchangeRequest {
+            method: head.method.clone(),
+            headers: head.headers.clone(),
+            ..request.clone()
+        };
+        if sent.headers.find(&HOST).is_none() {
+            sent.headers.set(HOST, head.authority.clone());
+        }
+        // The transport writes this header, from the body.
+        if let Some(length) = request.headers.find_value(&CONTENT_LENGTH) {
+            sent.headers.set(CONTENT_LENGTH, length);
+        }
+        let (name, value) = self.signer.header(&sent, head.target)?;
+        head.headers.set(name, value);
+        Ok(())
     }
 }
 
@@ -166,11 +237,8 @@ fn signing_failure(cause: impl std::fmt::Display) -> Box<Failure> {
 
 impl InlinePolicy for Signing {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
-        match self.header(&exchange.request, exchange) {
-            Ok((name, value)) => {
-                exchange.request.headers.set(name, value);
-                Outcome::Continue
-            }
+        match self.sign_request(exchange) {
+            Ok(()) => Outcome::Continue,
             Err(failure) => Outcome::Fail(failure),
         }
     }
@@ -188,7 +256,8 @@ impl InlinePolicy for Signing {
             timestamp_ms: message.timestamp_ms,
             ..exchange.request.clone()
         };
-        let (name, value) = match self.header(&request, exchange) {
+        let signer = self.signer(exchange);
+        let (name, value) = match signer.and_then(|own| own.header(&request, request.path.raw())) {
             Ok(header) => header,
             Err(failure) => return Outcome::Fail(failure),
         };

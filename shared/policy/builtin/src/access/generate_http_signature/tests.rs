@@ -1,7 +1,10 @@
 //! Tests for the generated header, its verification by `http-signature`, and signing failures.
 
+use aws_lc_rs::hmac;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use http::{HeaderValue, Method};
 use serde_json::{Value, json};
-use tidegate_policy::{Exchange, Phase};
+use tidegate_policy::{Exchange, Phase, SentHead};
 
 use super::IMPOSSIBLE_GENERATION;
 use crate::testing::{compile_error, example, exchange, failure, run};
@@ -97,4 +100,29 @@ fn rejects_invalid_config_with_path() {
             "{configuration}"
         );
     }
+}
+
+#[test]
+fn the_method_target_and_host_are_signed_as_they_are_sent() {
+    let configuration = json!({
+        "keyId": "k", "secret": "s", "headers": ["(request-target)", "host"], "created": false, "expires": false,
+        "signSentRequest": true,
+    });
+    let mut exchange = request();
+    exchange.request.authority = Some("api.test".parse().unwrap());
+    assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
+    let mut headers = exchange.request.headers.clone();
+    headers.remove("host");
+    let head = SentHead {
+        method: &Method::PUT,
+        target: "/v2/items?page=2",
+        authority: &HeaderValue::from_static("backend.test:8080"),
+        headers: &mut headers,
+    };
+    exchange.signers[0].sign(&exchange.request, head).unwrap();
+    let text = "(request-target): put /v2/items?page=2\nhost: backend.test:8080";
+    let key = hmac::Key::new(hmac::HMAC_SHA256, b"s");
+    let expected = STANDARD.encode(hmac::sign(&key, text.as_bytes()));
+    let found = headers["authorization"].to_str().unwrap();
+    assert!(found.contains(&expected), "{found}");
 }

@@ -1,5 +1,5 @@
 # One signature serves for the paths of all types of API.
-configuration: {enforceHeaders: [X-Tenant]}
+configuration: {secret: "{#dictionaries['secrets'][#keyId]}", enforceHeaders: [X-Tenant], maxAge: 0}
 dictionaries: {secrets: {till: example}}
 good:
   headers:

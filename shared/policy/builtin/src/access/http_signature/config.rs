@@ -31,6 +31,9 @@ pub struct HttpSignatureConfig {
     /// Seconds by which the signer's clock may be ahead. Default 30.
     #[schemars(extend("default" = 30))]
     pub clock_skew: Option<u32>,
+    /// Seconds for which a signed `Date` or `(created)` is accepted. A signature must cover one of them, or `(expires)`. 0 turns both checks off.
+    #[schemars(extend("x-since" = 9, "x-safe-default" = 300, "x-v1-default" = 0))]
+    pub max_age: Option<u32>,
     /// Whether the signature is URL-decoded before it is compared. Default false.
     pub decode_signature: Option<bool>,
     /// Whether string values must be quoted. Default true.

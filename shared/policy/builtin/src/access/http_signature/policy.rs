@@ -43,6 +43,10 @@ impl PolicyKind for HttpSignature {
             algorithms: config.algorithms.into(),
             required_fields: compile_fields(&config.enforce_headers, "enforceHeaders")?,
             skew_ms: i64::from(config.clock_skew.unwrap_or(CLOCK_SKEW_S)) * 1000,
+            age_ms_max: config
+                .max_age
+                .filter(|seconds| *seconds > 0)
+                .map(|seconds| u64::from(seconds) * 1000),
             url_decode: config.decode_signature == Some(true),
             is_strict: config.strict_mode != Some(false),
         };

@@ -1,6 +1,9 @@
 //! Tests with signatures built from the draft's rules, and for signatures that must be rejected.
 
-use std::sync::Arc;
+use std::{
+    sync::Arc,
+    time::{Duration, UNIX_EPOCH},
+};
 
 use aws_lc_rs::hmac;
 use base64::Engine as _;
@@ -54,7 +57,9 @@ fn documented_example_runs() {
         "Signature keyId=\"acme\",expires={expires},algorithm=\"hmac-sha256\",\
          headers=\"(request-target) (expires) host\",signature=\"{signature}\""
     );
-    let configuration = example("http-signature");
+    let mut configuration = example("http-signature");
+    // This crate has no secret provider.
+    configuration["secret"] = json!("{#dictionaries['secrets'][#keyId]}");
     for (key, expected) in [("acme", true), ("other", false)] {
         let mut exchange = signed("authorization", &header);
         let mut api = (*exchange.api).clone();
@@ -318,5 +323,38 @@ fn an_unknown_key_has_no_secret_although_the_template_has_other_text() {
             accepts(&configuration, &mut signed("authorization", &header)),
             expected
         );
+    }
+}
+
+#[test]
+fn a_signature_must_cover_a_recent_time() {
+    let date = |seconds| httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs(seconds));
+    for (name, value, expected) in [
+        ("date", date(NOW_S - 299), true),
+        ("date", date(NOW_S - 301), false),
+        ("date", date(NOW_S + 301), false),
+        ("date", "today".to_owned(), false),
+        ("(created)", (NOW_S - 299).to_string(), true),
+        ("(created)", (NOW_S - 301).to_string(), false),
+        ("(expires)", (NOW_S + 9999).to_string(), true),
+        ("x-tenant", "acme".to_owned(), false),
+    ] {
+        let signature = sign(hmac::HMAC_SHA256, "secret", &format!("{name}: {value}"));
+        let time = match name {
+            "(created)" => format!("created={value}"),
+            "(expires)" => format!("expires={value}"),
+            _ => format!("created={NOW_S}"),
+        };
+        let header = format!(
+            r#"keyId="k",algorithm="hmac-sha256",{time},headers="{name}",signature="{signature}""#
+        );
+        for (max_age, expected) in [(300, expected), (0, true)] {
+            let mut exchange = signed("authorization", &header);
+            let headers = &mut exchange.request.headers;
+            headers.insert("date", value.parse().unwrap());
+            let configuration = json!({"secret": "secret", "maxAge": max_age});
+            let found = accepts(&configuration, &mut exchange);
+            assert_eq!(found, expected, "{name} {value} {max_age}");
+        }
     }
 }

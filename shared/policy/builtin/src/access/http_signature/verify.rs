@@ -1,10 +1,13 @@
 //! Verification of a request's signature.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, time::UNIX_EPOCH};
 
 use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use http::{StatusCode, header::AUTHORIZATION};
+use http::{
+    StatusCode,
+    header::{AUTHORIZATION, DATE},
+};
 use percent_encoding::percent_decode_str;
 use tidegate_expression::{Piece, Template};
 use tidegate_policy::{AsyncPolicy, Exchange, Failure, Outcome, Principal, Progress, Services};
@@ -30,6 +33,8 @@ pub(super) struct SignatureCheck {
     /// Fields that must be signed.
     pub(super) required_fields: Box<[Field]>,
     pub(super) skew_ms: i64,
+    /// `None` accepts a signature of any age.
+    pub(super) age_ms_max: Option<u64>,
     pub(super) url_decode: bool,
     pub(super) is_strict: bool,
 }
@@ -54,6 +59,9 @@ impl SignatureCheck {
             return Err(format!("{} is not signed", missing.name()));
         }
         self.check_time(&parsed, now_ms)?;
+        if let Some(age_ms_max) = self.age_ms_max {
+            check_age(&parsed, exchange, now_ms, age_ms_max)?;
+        }
         let key_id = Variable::new("keyId", parsed.key_id);
         let pieces = self
             .secret
@@ -150,6 +158,34 @@ impl SignatureCheck {
         }
         Err("the signature does not match".to_owned())
     }
+}
+
+/// Only signed times count, because whoever replays a request can change the others.
+fn check_age(
+    parsed: &SignatureParams<'_>,
+    exchange: &Exchange,
+    now_ms: u64,
+    age_ms_max: u64,
+) -> Result<(), &'static str> {
+    let is_signed = |field: Field| parsed.fields.contains(&field);
+    let signed_s = if is_signed(Field::Header(DATE)) {
+        let text = exchange.request.headers.find_text(&DATE);
+        text.and_then(|text| httpdate::parse_http_date(text).ok())
+            .and_then(|date| date.duration_since(UNIX_EPOCH).ok())
+            .ok_or("the signed Date is not an HTTP date")?
+            .as_secs()
+    } else if is_signed(Field::Expires) {
+        return Ok(());
+    } else if is_signed(Field::Created) {
+        let created = parsed.created.and_then(|text| text.parse::<u64>().ok());
+        created.ok_or("created is not a number")?
+    } else {
+        return Err("the signature covers none of Date, (created) and (expires)");
+    };
+    if signed_s.saturating_mul(1000).abs_diff(now_ms) > age_ms_max {
+        return Err("the signed time is further from now than maxAge");
+    }
+    Ok(())
 }
 
 /// Parses seconds into milliseconds, ignoring digits after the third decimal.
