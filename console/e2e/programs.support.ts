@@ -94,7 +94,8 @@ export async function startProvider(folder: string, user: string, ...more: strin
   const [issuer, secret, settings] = [`http://127.0.0.1:${port}`, join(folder, "secret"), join(folder, "node.toml")];
   await writeFile(join(folder, `${user}.json`), JSON.stringify({ sub: user, preferred_username: user }));
   await writeFile(secret, "portal-secret");
-  await writeFile(settings, `[oidc]\nissuer = "${issuer}"\nclient-id = "portal"\nclient-secret-file = "${secret}"\n`);
+  const client = `issuer = "${issuer}"\nclient-id = "portal"\nclient-secret-file = "${secret}"`;
+  await writeFile(settings, `[oidc]\n${client}\nallow = [{ claim = "sub", value = "*" }]\n`);
   const words = [`${tools}/node`, `${tools}/server.mjs`, "127.0.0.1", `${port}`, "portal", "portal-secret"];
   const { stop } = startServer([...words, ...more], folder);
   await expect(async () => expect((await fetch(`${issuer}/jwks`)).ok).toBe(true)).toPass({ timeout: TIMEOUT_MS });

@@ -27,4 +27,6 @@ def bearer(text: str) -> dict[str, str]:
 
 def jwt_plan(options: Json, **fields: Any) -> Json:
     key = {"signature": "HMAC_HS256", "publicKeyResolver": "GIVEN_KEY", "resolverParameter": SECRET}
+    # Most tokens here have no `exp`. Gravitee ignores the field.
+    key = key | {"requireExpiry": False}
     return plan("tokens", "jwt", key | options, **fields)

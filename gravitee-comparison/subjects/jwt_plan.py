@@ -107,6 +107,8 @@ def keys() -> Iterator[Api]:
 
 def apis() -> Iterator[Api]:
     yield api("defaults", {}, [*transport(), *contents()])
+    endless = sending(GOOD, Differs("A token has no `exp`", "status", 200, 401))
+    yield api("expiry", {"requireExpiry": None}, [endless, sending(GOOD | {"exp": FUTURE})])
     yield from keys()
     hidden = [sending(GOOD), Case(f"?access_token={token(GOOD)}")]
     yield api("hidden", {"propagateAuthHeader": False, "extractClaims": True}, hidden)

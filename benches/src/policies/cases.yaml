@@ -87,13 +87,13 @@ cases:
   - {policy: generate-http-signature, configuration: {keyId: a, secret: &secret a secret of more than thirty-two bytes, headers: [X-Tenant]}}
   - policy: http-signature
     header: [Authorization, 'Signature keyId="a",algorithm="hmac-sha256",headers="x-tenant",signature="igV1y/WLq4e5yxU4YquobqRLtsy2w0RHAE2m2ZrIqqo="']
-    configuration: {secret: *secret}
+    configuration: {secret: *secret, maxAge: 0}
   - {policy: ip-filtering, configuration: {whitelistIps: [10.0.0.0/8, 127.0.0.0/8], blacklistIps: [10.0.0.7]}}
   - {policy: external-auth, configuration: {target: UPSTREAM, http: {allowedHeaders: [X-Tenant], allowedResponseHeaders: [X-User]}}}
   - {policy: oidc-login, detail: without a session, status: 401, configuration: {issuer: UPSTREAM, clientId: shop}}
   - {policy: jws, body: jws, configuration: {}}
-  - {policy: jwt, header: &bearer [Authorization, Bearer TOKEN], configuration: {resolverParameter: PUBLIC_KEY}}
-  - {policy: oauth2, header: *bearer, configuration: {oauthResource: identity, oauthCacheResource: cache}}
+  - {policy: jwt, header: &bearer [Authorization, Bearer TOKEN], configuration: {resolverParameter: PUBLIC_KEY, anyAudience: true}}
+  - {policy: oauth2, header: *bearer, configuration: {oauthResource: identity, oauthCacheResource: cache, anyAudience: true}}
   - {policy: policy-basic-authentication, header: [Authorization, Basic YWRhOnNlY3JldA==], configuration: &users {authenticationProviders: [users]}}
   - {policy: policy-generate-jwt, configuration: {signature: HMAC_HS256, content: *secret, subject: &tenant "{#request.headers['X-Tenant'][0]}"}}
   - {policy: policy-openid-userinfo, header: *bearer, configuration: {oauthResource: identity, extractPayload: true}}

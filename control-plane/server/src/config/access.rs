@@ -68,12 +68,6 @@ impl Access {
         })
     }
 
-    pub(super) fn admits_any_oidc_user(&self) -> bool {
-        self.oidc
-            .as_ref()
-            .is_some_and(|oidc| oidc.users.allow.is_none())
-    }
-
     /// Returns how users log in.
     pub(crate) fn login(&self) -> LoginSettings {
         LoginSettings {
@@ -118,11 +112,17 @@ pub(super) fn read_oidc(raw: RawOidc) -> Result<OidcLogin, ConfigError> {
             reason: error.reason,
         }
     })?;
+    let allow = raw.allow.ok_or_else(|| ConfigError::Invalid {
+        setting: "oidc.allow",
+        reason: "expected rules such as [{ claim = \"groups\", value = \"staff\" }], or \
+                 [{ claim = \"sub\", value = \"*\" }] for everyone with an account at the provider"
+            .to_owned(),
+    })?;
     Ok(OidcLogin {
         provider: Reloadable::new(provider),
         users: OidcUsers {
             name_claim,
-            allow: raw.allow,
+            allow,
             mappings: raw.mappings,
         },
     })

@@ -119,6 +119,7 @@ mod tests {
                  [oidc]
                  issuer = 'https://{host}'
                  client-id = 'a'
+                 allow = []
                  client-secret-file = '{secret}'
                  ca-file = '{ca}'"
             );

@@ -119,9 +119,6 @@ impl Config {
             self.egress
                 .allows_link_local
                 .then_some(UnsafeSetting::LinkLocal),
-            self.access
-                .admits_any_oidc_user()
-                .then_some(UnsafeSetting::AnyOidcUser),
             self.portal
                 .address
                 .is_none()

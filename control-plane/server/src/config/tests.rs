@@ -301,6 +301,7 @@ fn access_errors_name_the_setting() {
             format!("{oidc}issuer = 'https://example.com'\nscopes = ['a b']"),
             "oidc.scopes",
         ),
+        (format!("{oidc}issuer = 'https://a.test'"), "oidc.allow"),
     ] {
         let error =
             Config::validate(&parse_settings(&text, &raw().inspect().lists).unwrap()).unwrap_err();

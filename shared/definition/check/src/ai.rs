@@ -41,19 +41,6 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
             }
         }
     }
-    let mut securities = api.plans.iter().filter_map(|plan| plan.security.as_ref());
-    if securities.any(|security| matches!(security.kind, SecurityKind::Jwt | SecurityKind::OAuth2))
-        && let Some(Ok(mcp)) = api.mcp()
-    {
-        if mcp.resource.is_none() && mcp.audiences.is_empty() && api.kind == ApiKind::McpProxy {
-            let message = "set `resource` in the MCP entrypoint: without it, the audience of tokens is compared with a URL whose host the client names";
-            notices.push(Notice::new(NoticeCode::McpResource, "listeners", message));
-        }
-        if mcp.authorization_servers.is_empty() {
-            let message = "set `authorizationServers` in the MCP entrypoint: without them, clients cannot discover where to get tokens";
-            notices.push(Notice::new(NoticeCode::McpResource, "listeners", message));
-        }
-    }
 }
 
 fn check_ids(api: &Api, notices: &mut Vec<Notice>) {

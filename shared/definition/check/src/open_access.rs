@@ -4,7 +4,6 @@ use tidegate_model::{
     Api, Notice, NoticeCode, Violation,
     api::{Listener, Plan, PlanMode, PlanPaths, SecurityKind},
 };
-use tidegate_policies::access::jwt::{JwtConfig, KeyResolver};
 
 use crate::lint::Lint;
 
@@ -20,19 +19,6 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
         );
         lint.notices
             .push(notice.with_remedy(format!("List {PUBLIC_PATHS}.")));
-    }
-    // An MCP API checks the audience itself.
-    for (index, _) in
-        served_plans(api).filter(|(_, plan)| accepts_any_audience(plan) && api.mcp().is_none())
-    {
-        let message = "accepts the tokens that the provider has issued for any other API";
-        let notice = Notice::new(
-            NoticeCode::OpenAccess,
-            format!("plans[{index}].security"),
-            message,
-        );
-        lint.notices
-            .push(notice.with_remedy("Set `issuer` and `audiences`."));
     }
 }
 
@@ -105,7 +91,7 @@ fn is_open(protected: &Plan) -> String {
     )
 }
 
-fn served_plans(api: &Api) -> impl Iterator<Item = (usize, &Plan)> {
+pub(crate) fn served_plans(api: &Api) -> impl Iterator<Item = (usize, &Plan)> {
     let plans = api.plans.iter().enumerate();
     plans.filter(|(_, plan)| plan.status.is_served() && plan.mode == PlanMode::Standard)
 }
@@ -158,18 +144,4 @@ fn after_listener<'p>(api: &Api, path: &'p str) -> Option<&'p str> {
             path.strip_prefix(prefix)
                 .filter(|rest| rest.starts_with('/'))
         })
-}
-
-fn accepts_any_audience(plan: &Plan) -> bool {
-    let security = plan
-        .security
-        .as_ref()
-        .filter(|own| own.kind == SecurityKind::Jwt);
-    let config = security.and_then(|security| JwtConfig::parse(&security.configuration).ok());
-    config.is_some_and(|config| {
-        config.public_key_resolver == KeyResolver::JwksUrl && config.audiences.is_empty()
-    }) && !plan
-        .selection_rule
-        .as_deref()
-        .is_some_and(|rule| rule.contains("aud"))
 }

@@ -14,7 +14,7 @@ spec:
     - name: Jwt
       security:
         type: jwt
-        configuration: {publicKeyResolver: JWKS_URL, resolverParameter: "https://login.test/keys"}
+        configuration: {publicKeyResolver: JWKS_URL, resolverParameter: "https://login.test/keys", anyAudience: true}
     - name: OAuth
       security:
         type: oauth2

@@ -8,7 +8,7 @@ spec:
     - name: Jwt
       security:
         type: jwt
-        configuration: {signature: RSA_RS256, publicKeyResolver: GIVEN_KEY, resolverParameter: "{#secrets.get('/files/key')}"}
+        configuration: {signature: RSA_RS256, publicKeyResolver: GIVEN_KEY, resolverParameter: "{#secrets.get('/files/key')}", audiences: [shop]}
 ---
 apiVersion: tidegate/v2
 kind: Test
@@ -30,7 +30,7 @@ spec:
     - name: Jwt
       security:
         type: jwt
-        configuration: {signature: RSA_RS256, publicKeyResolver: JWKS_URL, resolverParameter: "{#api.properties['keys']}"}
+        configuration: {signature: RSA_RS256, publicKeyResolver: JWKS_URL, resolverParameter: "{#api.properties['keys']}", audiences: [shop]}
 ---
 apiVersion: tidegate/v2
 kind: Test

@@ -28,12 +28,12 @@ pub struct OidcLogin {
 pub struct OidcUsers {
     /// The claim that names a user at the first login.
     pub name_claim: String,
-    /// Who may log in: those who match any rule. `None` admits everyone who has an account at the provider.
-    pub allow: Option<Vec<ClaimRule>>,
+    /// Who may log in: those who match any rule.
+    pub allow: Vec<ClaimRule>,
     pub mappings: Vec<ClaimMapping>,
 }
 
-/// Matches the users whose `claim` has `value`.
+/// Matches the users whose `claim` has `value`, or any value for `*`.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ClaimRule {
@@ -157,22 +157,21 @@ impl OidcUsers {
     }
 
     fn rejection(&self, claims: &Claims) -> Option<String> {
-        let rules = self.allow.iter().flatten();
         let mut used = self
             .mappings
             .iter()
             .map(|mapping| &mapping.claim)
-            .chain(rules.clone().map(|rule| &rule.claim));
+            .chain(self.allow.iter().map(|rule| &rule.claim));
         if let Some(claim) = used.find(|claim| claims.is_withheld(claim)) {
             return Some(format!(
                 "the provider has left out the claim {claim}, as Entra ID does for a user in more than 200 groups; \
              have it send only the groups that are assigned to the application, or map roles instead"
             ));
         }
-        let is_allowed = self.allow.is_none()
-            || rules
-                .into_iter()
-                .any(|rule| matches(claims, &rule.claim, &rule.value));
+        let is_allowed = self.allow.iter().any(|rule| match rule.value.as_str() {
+            "*" => !claims.verified_values(&rule.claim).is_empty(),
+            value => matches(claims, &rule.claim, value),
+        });
         (!is_allowed).then(|| "no rule of oidc.allow matches the claims".to_owned())
     }
 }

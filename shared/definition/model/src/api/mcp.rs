@@ -115,10 +115,15 @@ impl Api {
             let resources = self.resources.iter().filter(|resource| resource.enabled);
             let urls = resources
                 .filter_map(|resource| resource.configuration["authorizationServerUrl"].as_str());
-            configuration.authorization_servers.extend(
-                urls.filter(|url| is_url_or_template(url))
-                    .map(str::to_owned),
-            );
+            let plans = self.plans.iter().filter(|plan| plan.status.is_served());
+            let issuers =
+                plans.filter_map(|plan| plan.security.as_ref()?.configuration["issuer"].as_str());
+            let servers = &mut configuration.authorization_servers;
+            for url in urls.chain(issuers).filter(|url| is_url_or_template(url)) {
+                if !servers.iter().any(|known| known == url) {
+                    servers.push(url.to_owned());
+                }
+            }
         }
         Some(collector.finish(configuration))
     }

@@ -10,7 +10,11 @@ use tidegate_policy::{ConfigError, Exchange};
 pub(super) struct Audiences(Box<[Template]>);
 
 impl Audiences {
-    pub(super) fn compile(audiences: &[String]) -> Result<Self, ConfigError> {
+    pub(super) fn compile(audiences: &[String], accepts_any: bool) -> Result<Self, ConfigError> {
+        if accepts_any && !audiences.is_empty() {
+            let expected = "either `anyAudience` or `audiences`";
+            return Err(ConfigError::new("anyAudience", "true", expected));
+        }
         let audiences = audiences.iter().enumerate();
         let compiled = audiences.map(|(index, text)| text_at(&format!("audiences[{index}]"), text));
         compiled.collect::<Result<_, _>>().map(Self)

@@ -11,6 +11,7 @@ use tidegate_model::{
 use super::{edit::SPEC, ignored::remove_ignored, shorten::shorten};
 use crate::{
     edition::{
+        audiences::confirm_any_audience,
         defaults::write_defaults,
         file::parse_file,
         inference::{fill, items_mut},
@@ -45,6 +46,7 @@ pub fn convert_to_v2(mut manifest: Value) -> Converted {
         left_out.extend(without_ignored(&mut manifest, spec.shape));
         manifest[API_VERSION] = Edition::V2.api_version().into();
         confirm_overrides(&mut manifest[SPEC]);
+        confirm_any_audience(&mut manifest[SPEC]);
         shorten(&mut manifest, *kind, spec.shape);
         // Shortening takes the confirmation for a default, and can leave out a setting that an override has repeated.
         confirm_overrides(&mut manifest[SPEC]);

@@ -1,7 +1,9 @@
-# The token below has no issuer or audience.
+# The token below has no issuer, audience or expiry.
 configuration:
   issuer: null
   audiences: null
+  anyAudience: true
+  requireExpiry: false
   publicKeyResolver: JWKS_URL
   resolverParameter: https://id.example.com/.well-known/jwks.json
   extractClaims: true

@@ -8,7 +8,13 @@ use serde_json::Value;
 use tidegate_policy::ConfigError;
 
 use super::algorithm::Signature;
-use crate::configuration::{null_as_default, read};
+use crate::{
+    access::{
+        claim_rules::ClaimRule,
+        public_issuers::{is_public, missing_rule},
+    },
+    configuration::{null_as_default, read},
+};
 
 /// Which tokens are accepted, where their keys come from, and what is forwarded.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -27,7 +33,7 @@ use crate::configuration::{null_as_default, read};
 }))]
 pub struct JwtConfig {
     /// The `iss` that a token must have, with expressions. Without `resolverParameter`, the keys are found by OpenID Connect
-    /// discovery. It needs `audiences`, and a token then needs `exp`.
+    /// discovery. It needs `audiences` or `anyAudience`.
     #[schemars(extend("x-since" = 8))]
     pub issuer: Option<String>,
     /// The audiences of this API, with expressions. The token's `aud` must have one of them.
@@ -35,6 +41,17 @@ pub struct JwtConfig {
     #[schemars(with = "Option<Vec<String>>")]
     #[schemars(extend("x-since" = 8))]
     pub audiences: Vec<String>,
+    /// Whether tokens for any audience are accepted, instead of `audiences`.
+    #[schemars(extend("x-since" = 9, "x-access-neutral" = true))]
+    pub any_audience: Option<bool>,
+    /// Whether a token needs `exp`. With an `issuer`, it does unless this is false.
+    #[schemars(extend("x-since" = 9, "x-safe-default" = true, "x-v2-unless" = ["issuer"]))]
+    pub require_expiry: Option<bool>,
+    /// Who is admitted: the tokens that match any of these rules. Without rules, all are.
+    #[serde(deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<Vec<ClaimRule>>")]
+    #[schemars(extend("x-since" = 9))]
+    pub allow: Vec<ClaimRule>,
     /// The scopes that a token must all have, in its claim `scope` or `scp`.
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<String>>")]
@@ -45,6 +62,10 @@ pub struct JwtConfig {
     #[schemars(with = "Option<BTreeMap<String, String>>")]
     #[schemars(extend("x-since" = 8, "x-access-neutral" = true))]
     pub claim_headers: BTreeMap<String, String>,
+    /// Whether `claimHeaders` leaves out an `email` or a `phone_number` that the provider has not verified.
+    #[schemars(extend("x-since" = 9, "x-safe-default" = true, "x-access-neutral" = true))]
+    #[schemars(extend("x-applies" = {"with": "claimHeaders"}))]
+    pub omit_unverified_claims: Option<bool>,
     /// Whether the token's client needs a subscription to the plan. Default true.
     #[schemars(extend("default" = true, "x-since" = 8))]
     pub require_subscription: Option<bool>,
@@ -273,5 +294,21 @@ impl JwtConfig {
     /// Fails on the first invalid field.
     pub fn parse(configuration: &Value) -> Result<Self, ConfigError> {
         read(configuration)
+    }
+
+    /// Returns whether public keys verify the tokens, so that a provider may sign for other APIs too, and no field decides on the audience.
+    #[must_use]
+    pub fn ignores_audience(&self) -> bool {
+        self.signature.secret_algorithm().is_none()
+            && self.audiences.is_empty()
+            && self.any_audience != Some(true)
+    }
+
+    /// Returns the error for a configuration that admits everyone at a public provider, unless subscriptions restrict it.
+    #[must_use]
+    pub fn missing_rule(&self) -> Option<ConfigError> {
+        let mut sources = self.issuer.iter().chain(&self.resolver_parameter);
+        let is_open = self.allow.is_empty() && self.required_scopes.is_empty();
+        (is_open && sources.any(|url| is_public(url))).then(missing_rule)
     }
 }

@@ -9,6 +9,7 @@ use tidegate_policy::{ConfigError, Exchange, Failure};
 use super::{config::JwtConfig, token::Token};
 use crate::access::{
     audiences::{Audiences, evaluated, text_at},
+    claim_rules::ClaimRules,
     oauth2::INSUFFICIENT_SCOPE,
 };
 
@@ -17,6 +18,8 @@ use crate::access::{
 pub(super) struct ExpectedClaims {
     issuer: Option<Template>,
     audiences: Audiences,
+    requires_expiry: bool,
+    rules: ClaimRules,
     scopes: Box<[String]>,
 }
 
@@ -24,7 +27,8 @@ impl ExpectedClaims {
     pub(super) fn compile(config: &JwtConfig) -> Result<Self, ConfigError> {
         let issuer = config.issuer.as_deref().map(|text| text_at("issuer", text));
         let issuer = issuer.transpose()?;
-        if issuer.is_some() && config.audiences.is_empty() {
+        let accepts_any = config.any_audience == Some(true);
+        if issuer.is_some() && config.audiences.is_empty() && !accepts_any {
             let expected =
                 "the audiences of this API, because the issuer also signs tokens for others";
             return Err(ConfigError::new("audiences", "nothing", expected));
@@ -45,7 +49,9 @@ impl ExpectedClaims {
         }
         Ok(Self {
             issuer,
-            audiences: Audiences::compile(&config.audiences)?,
+            audiences: Audiences::compile(&config.audiences, accepts_any)?,
+            requires_expiry: config.require_expiry.unwrap_or(config.issuer.is_some()),
+            rules: ClaimRules::compile(&config.allow)?,
             scopes: config.required_scopes.as_slice().into(),
         })
     }
@@ -72,8 +78,10 @@ impl ExpectedClaims {
         let has_audience = |expected: &str| texts(token, "aud").any(|own| own == expected);
         if !self.audiences.accept(exchange, has_audience) {
             Some("the token's `aud` has none of the `audiences`")
-        } else if self.issuer.is_some() && token.content.validity?.expires_at_ms().is_none() {
+        } else if self.requires_expiry && token.content.validity?.expires_at_ms().is_none() {
             Some("the token has no `exp`")
+        } else if !self.rules.admit(&token.content.claims) {
+            Some("the token matches no rule of `allow`")
         } else {
             None
         }

@@ -98,3 +98,65 @@ fn metadata_must_describe_its_issuer_and_keep_tls() {
         );
     }
 }
+
+/// Returns the request after a step with these `options` has admitted a token with these `claims`.
+fn admitted(mut options: Value, claims: &Value) -> Option<Exchange> {
+    options["signature"] = json!("HMAC_HS256");
+    options["resolverParameter"] = json!(SECRET);
+    let mut exchange = request(&hs256(&json!({"alg": "HS256"}), claims));
+    let outcome = run("jwt", &options, Phase::Request, &mut exchange);
+    outcome.is_continue().then_some(exchange)
+}
+
+#[test]
+fn an_expiry_can_be_required_without_an_issuer() {
+    for (is_required, expiry, expected) in [
+        (json!(true), json!(NOW_S + 60), true),
+        (json!(true), Value::Null, false),
+        (json!(false), Value::Null, true),
+        (Value::Null, Value::Null, true),
+    ] {
+        let options = json!({"requireExpiry": is_required});
+        let found = admitted(options, &json!({"exp": expiry}));
+        assert_eq!(found.is_some(), expected, "{is_required} {expiry}");
+    }
+}
+
+#[test]
+fn a_token_must_match_a_rule_with_a_verified_claim() {
+    let rules = json!({"allow": [
+        {"claim": "email", "value": "ada@a.test"}, {"claim": "realm.roles", "value": "staff"}, {"claim": "hd", "value": "*"},
+    ]});
+    for (claims, expected) in [
+        (json!({"email": "Ada@a.test", "email_verified": true}), true),
+        (json!({"email": "ada@a.test", "xms_edov": "1"}), true),
+        (json!({"email": "ada@a.test", "email_verified": false}), false),
+        (json!({"email": "ada@a.test"}), false),
+        (json!({"email": "bob@a.test", "email_verified": true}), false),
+        (json!({"realm": {"roles": ["guest", "staff"]}}), true),
+        (json!({"hd": "a.test"}), true),
+        (json!({"hd": null}), false),
+    ] {
+        let found = admitted(rules.clone(), &claims);
+        assert_eq!(found.is_some(), expected, "{claims}");
+    }
+}
+
+#[test]
+fn an_unverified_address_is_not_forwarded() {
+    let options = json!({"claimHeaders": {"X-Email": "email"}, "omitUnverifiedClaims": true});
+    let entra = "https://login.microsoftonline.com/tenant/v2.0";
+    for (mut claims, expected) in [
+        (json!({"email_verified": true}), true),
+        (json!({"email_verified": false}), false),
+        (json!({"email_verified": "false"}), false),
+        (json!({"iss": "https://id.test"}), true),
+        (json!({"iss": entra}), false),
+        (json!({"iss": entra, "xms_edov": true}), true),
+    ] {
+        claims["email"] = json!("ada@a.test");
+        let exchange = admitted(options.clone(), &claims).unwrap();
+        let is_forwarded = exchange.request.headers.contains_key("x-email");
+        assert_eq!(is_forwarded, expected, "{claims}");
+    }
+}

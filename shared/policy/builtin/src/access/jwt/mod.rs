@@ -27,6 +27,7 @@ mod tests;
 mod token;
 mod verifier;
 
+pub use super::claim_rules::ClaimRule;
 pub use algorithm::Signature;
 pub use cache::evict_expired_tokens;
 pub use config::{

@@ -42,7 +42,7 @@ impl PolicyKind for Jwt {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(missing_rule)];
     type Config = JwtConfig;
 
     fn compile(config: JwtConfig, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -50,6 +50,11 @@ impl PolicyKind for Jwt {
         let needs = verifier.needs();
         Ok(Compiled::asynchronous(JwtStep(verifier), needs))
     }
+}
+
+/// Without an `issuer`, the step may come from Gravitee, where a later step checks the claims.
+fn missing_rule(config: &JwtConfig) -> Vec<ConfigError> {
+    Vec::from_iter(config.missing_rule().filter(|_| config.issuer.is_some()))
 }
 
 #[derive(Debug)]

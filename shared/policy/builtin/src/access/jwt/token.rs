@@ -10,7 +10,7 @@ use tidegate_expression::{Text, Value, ValueMap, parse_json};
 
 use super::claims::Validity;
 use super::key::{Fingerprint, VerificationKey};
-use crate::access::bearer::TOKEN_BYTES_MAX;
+use crate::access::{bearer::TOKEN_BYTES_MAX, claim_rules};
 
 /// A well-formed token, untrusted until its signature is verified.
 #[derive(Clone, Debug)]
@@ -107,8 +107,7 @@ impl Token {
     }
 
     pub(super) fn claim(&self, name: &str) -> Option<&Value> {
-        let claims = &self.content.claims;
-        claims.get(name).or_else(|| nested(claims, name))
+        claim_rules::claim(&self.content.claims, name)
     }
 
     /// Returns the unverified token, as selection rules see it in `#context.attributes['jwt']`.
@@ -156,16 +155,6 @@ fn unverified(text: &Text, claims: Arc<ValueMap>) -> Value {
         header.and_then(|header| parse_json(&header).ok()),
     );
     token.into()
-}
-
-/// The claim that a path such as `realm_access.name` leads to.
-fn nested<'c>(claims: &'c ValueMap, path: &str) -> Option<&'c Value> {
-    let (first, rest) = path.split_once('.')?;
-    let outer = claims.get(first)?;
-    rest.split('.').try_fold(outer, |claim, name| match claim {
-        Value::Map(inner) => inner.get(name),
-        _ => None,
-    })
 }
 
 fn decode(part: &str) -> Option<Vec<u8>> {

@@ -55,7 +55,7 @@ impl OAuth2Verifier {
                 .filter(|name| !name.is_empty())
                 .map(|name| ConfigError::template("oauthCacheResource", name))
                 .transpose()?,
-            audiences: Audiences::compile(&config.audiences)?,
+            audiences: Audiences::compile(&config.audiences, config.any_audience == Some(true))?,
             extracts_payload: config.extract_payload == Some(true),
             scopes: checks_scopes.then(|| RequiredScopes {
                 names: config.required_scopes.clone().into(),

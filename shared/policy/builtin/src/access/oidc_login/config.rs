@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::support::environment::{EnvironmentFields, Field};
+use crate::{
+    access::claim_rules::ClaimRule,
+    support::environment::{EnvironmentFields, Field},
+};
 
 /// Logs browsers in with an OpenID provider.
 #[derive(Clone, Default, Deserialize, JsonSchema)]
@@ -27,6 +30,9 @@ pub struct OidcLoginConfig {
     pub client_secret: Option<String>,
     /// How the client authenticates at the provider. By default the provider's metadata decides.
     pub client_authentication: Option<ClientAuthentication>,
+    /// Who is admitted: the users whose ID token matches any of these rules. Without rules, all are.
+    #[schemars(extend("x-since" = 9))]
+    pub allow: Option<Vec<ClaimRule>>,
     /// The scopes to request besides `openid`. By default `profile` and `email`.
     pub scopes: Option<Vec<String>>,
     /// Further parameters of the authorisation request, such as `audience` or `prompt`, with expressions.

@@ -4,8 +4,7 @@ use http::{
     HeaderValue,
     header::{AUTHORIZATION, SET_COOKIE, UPGRADE},
 };
-use tidegate_expression::{Template, Text, parse_json};
-use tidegate_model::{Notice, NoticeCode};
+use tidegate_expression::{Template, Text, Value, parse_json};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallOptions, CallerUse, Check, CompileContext, Compiled,
     ConfigError, Declaration, Exchange, Outcome, Phase, Placement, PolicyKind, Principal, Progress,
@@ -18,12 +17,12 @@ use super::{
     parameters::Parameters,
     provider::Provider,
     reachability::may_run_for,
-    response::{Handled, unavailable},
+    response::{Handled, login_failed, unavailable},
     session::{Refresh, Session, log_out},
     step::{LoginStep, Visit},
 };
 use crate::{
-    access::remote_cache::parse_http_url,
+    access::{claim_rules::ClaimRules, public_issuers, remote_cache::parse_http_url},
     support::{
         environment_step::per_environment, failures::continue_with_error,
         outbound::trusted_certificates,
@@ -47,7 +46,10 @@ impl PolicyKind for OidcLogin {
         protection: Protection::Access,
         caller: CallerUse::Establishes,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Deployment(missing_rule),
+        Check::Placement(check_placement),
+    ];
     type Config = OidcLoginConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -92,6 +94,7 @@ impl OidcLogin {
             client_secret: client_secret(config.client_secret, config.client_authentication)?,
             client_authentication: config.client_authentication,
             parameters: Parameters::compile(&config.authorization_parameters.unwrap_or_default())?,
+            rules: ClaimRules::compile(&config.allow.unwrap_or_default())?,
             scope: scopes.join(" "),
             callback_path: path("callbackPath", config.callback_path, CALLBACK_PATH)?,
             logout_path: path("logoutPath", config.logout_path, LOGOUT_PATH)?,
@@ -151,23 +154,21 @@ fn client_secret(
     }
 }
 
+fn missing_rule(config: &OidcLoginConfig) -> Vec<ConfigError> {
+    let is_open =
+        public_issuers::is_public(&config.issuer) && config.allow.as_ref().is_none_or(Vec::is_empty);
+    Vec::from_iter(is_open.then(public_issuers::missing_rule))
+}
+
 fn check_placement(config: &OidcLoginConfig, placement: &Placement<'_>, report: &mut StepReport) {
-    for (field, configured, default) in [
-        ("callbackPath", &config.callback_path, CALLBACK_PATH),
-        ("logoutPath", &config.logout_path, LOGOUT_PATH),
-    ] {
-        let Ok(path) = path(field, configured.clone(), default) else {
-            continue;
-        };
-        if !may_run_for(placement, &path) {
-            let message =
-                format!("the login does not run for {path}, so that request reaches the endpoint");
-            report.notices.push(Notice::new(
-                NoticeCode::UnservedLoginPath,
-                format!("configuration.{field}"),
-                message,
-            ));
-        }
+    let is_unserved = |configured: Option<&String>, default: &str| {
+        let path = configured.map_or(default, |path| path.trim());
+        !may_run_for(placement, path)
+    };
+    if is_unserved(config.callback_path.as_ref(), CALLBACK_PATH) {
+        report.unmet = Some("a `callbackPath` for which the step runs, or a flow for all paths");
+    } else if is_unserved(config.logout_path.as_ref(), LOGOUT_PATH) {
+        report.unmet = Some("a `logoutPath` for which the step runs, or a flow for all paths");
     }
 }
 
@@ -268,6 +269,9 @@ impl LoginStep {
             id_token::payload(&session.id_token).and_then(|text| parse_json(text.as_bytes()).ok());
         // Later steps that deny by a claim must not find none.
         let claims = claims.ok_or_else(|| unavailable("cannot read the claims of the ID token"))?;
+        if !matches!(&claims, Value::Map(claims) if self.rules.admit(claims)) {
+            return Err(login_failed("the user matches no rule of `allow`"));
+        }
 
         let user = Text::from(session.subject);
         exchange.identify(Principal::User(user.clone()));

@@ -12,13 +12,14 @@ use super::{
     provider::{Client, Provider, TokenError, Tokens},
     response::{Handled, respond, unavailable},
 };
-use crate::support::environment::required_text;
+use crate::{access::claim_rules::ClaimRules, support::environment::required_text};
 
 pub(super) struct LoginStep {
     pub(super) provider: Provider,
     pub(super) client_id: String,
     pub(super) client_secret: Option<Template>,
     pub(super) client_authentication: Option<ClientAuthentication>,
+    pub(super) rules: ClaimRules,
     pub(super) scope: String,
     pub(super) parameters: Parameters,
     pub(super) callback_path: String,

@@ -599,3 +599,12 @@ fn an_absent_secret_or_issuer_parameter_ends_the_login() {
     assert_eq!(browser.get(&callback).status, 401);
     assert!(browser.provider.forms.borrow().is_empty());
 }
+
+#[test]
+fn a_session_passes_only_while_it_matches_a_rule() {
+    for (value, status) in [("ada", 0), ("*", 0), ("bob", 401)] {
+        let mut browser = Browser::logged_in();
+        browser.configuration["allow"] = json!([{"claim": "sub", "value": value}]);
+        assert_eq!(browser.get("/shop/a").status, status, "{value}");
+    }
+}

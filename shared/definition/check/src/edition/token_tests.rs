@@ -1,0 +1,99 @@
+//! Plans and steps that would accept the tokens of strangers, or of other APIs.
+
+use serde_json::json;
+
+use super::{
+    convert_to_v2, parse_source,
+    tests::{PROXY, api, manifest},
+};
+use crate::{check, undeployable};
+
+const KEY_SET: &str = "publicKeyResolver: JWKS_URL, resolverParameter: 'https://id.test/keys'";
+
+fn plan(kind: &str, settings: &str) -> String {
+    format!("plans: [{{name: p, security: {{type: {kind}, configuration: {{{settings}}}}}}}]")
+}
+
+fn step(policy: &str, settings: &str) -> String {
+    format!("request: [{{policy: {policy}, configuration: {{{settings}}}}}]")
+}
+
+fn blockers(spec: &str) -> Vec<String> {
+    let document = api(spec);
+    let found = undeployable(&document, &check(&document, &[]).api.unwrap());
+    found.into_iter().map(|blocker| blocker.path).collect()
+}
+
+#[test]
+fn plans_and_steps_must_decide_on_the_audience() {
+    let server = ", resources: [{name: r, type: oauth2, configuration: {authorizationServerUrl: 'https://id.test', clientId: a, clientSecret: b}}]";
+    for place in [plan as fn(&str, &str) -> String, step] {
+        for (kind, settings, resources) in
+            [("jwt", KEY_SET, ""), ("oauth2", "oauthResource: r", server)]
+        {
+            let spec = |more: &str| {
+                let part = place(kind, &format!("{settings}{more}"));
+                format!("{PROXY}{resources}, {part}")
+            };
+            let text = manifest("Api", &spec(""));
+            let errors = parse_source("a.yaml", text.as_bytes()).unwrap_err();
+            assert!(errors[0].expected.contains("anyAudience"), "{errors:?}");
+            api(&spec(", audiences: [shop]"));
+
+            let stored = api(&spec(", anyAudience: true")).to_string();
+            let stored = stored.replace(r#""anyAudience":true"#, r#""anyAudience":null"#);
+            let stored: serde_json::Value = serde_json::from_str(&stored).unwrap();
+            let exported = convert_to_v2(
+                json!({"apiVersion": "tidegate/v1", "kind": "Api", "metadata": {"name": "a"}, "spec": stored}),
+            );
+            assert_eq!(exported.rejected, []);
+        }
+    }
+}
+
+#[test]
+fn a_public_issuer_needs_subscriptions_scopes_or_a_rule() {
+    let rule = ", allow: [{claim: hd, value: a.test}]";
+    for issuer in [
+        "https://accounts.google.com",
+        "https://login.microsoftonline.com/tenant/v2.0",
+        "https://token.actions.githubusercontent.com",
+    ] {
+        let tokens = format!("issuer: '{issuer}', audiences: [shop]");
+        let open = format!("{tokens}, requireSubscription: false");
+        let login = format!("issuer: '{issuer}', clientId: shop");
+        for (part, is_blocked) in [
+            (plan("jwt", &open), true),
+            (plan("jwt", &tokens), false),
+            (plan("jwt", &format!("{open}, requiredScopes: [a]")), false),
+            (plan("jwt", &format!("{open}{rule}")), false),
+            (step("jwt", &tokens), true),
+            (step("jwt", &format!("{tokens}{rule}")), false),
+            (step("oidc-login", &login), true),
+            (step("oidc-login", &format!("{login}{rule}")), false),
+        ] {
+            let found = blockers(&format!("{PROXY}, {part}"));
+            let needs_rule = found.iter().any(|path| path.ends_with("configuration.allow"));
+            assert_eq!(needs_rule, is_blocked, "{part}: {found:?}");
+        }
+    }
+}
+
+#[test]
+fn an_mcp_api_does_not_take_its_audience_from_the_client() {
+    for (entrypoint, more, is_blocked) in [
+        ("", "", true),
+        ("resource: 'https://a.test/a'", "", false),
+        ("audiences: [tools]", "", false),
+        ("", ", audiences: [tools]", false),
+    ] {
+        let listener =
+            format!("{{paths: [{{path: /a}}], entrypoints: [{{configuration: {{{entrypoint}}}}}]}}");
+        let plans = plan("jwt", &format!("{KEY_SET}{more}"));
+        let spec =
+            format!("type: mcp-proxy, target: 'http://a.test', listeners: [{listener}], {plans}");
+        let found = blockers(&spec);
+        let needs_resource = found.iter().any(|path| path.ends_with("configuration.resource"));
+        assert_eq!(needs_resource, is_blocked, "{spec}: {found:?}");
+    }
+}

@@ -1,0 +1,57 @@
+//! Finds plans that accept the tokens of strangers, or those that were issued for another API.
+
+use tidegate_model::{
+    Api, Violation,
+    api::{ApiKind, Plan, SecurityKind},
+};
+use tidegate_policies::access::{jwt::JwtConfig, oauth2::OAuth2Config};
+
+use crate::open_access::served_plans;
+
+pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
+    let mut blockers: Vec<_> = served_plans(api)
+        .filter_map(|(index, plan)| missing_rule(index, plan))
+        .collect();
+    if api.kind == ApiKind::McpProxy
+        && let Some(Ok(mcp)) = api.mcp()
+        && mcp.resource.is_none()
+        && mcp.audiences.is_empty()
+        && served_plans(api).any(|(_, plan)| lacks_audiences(plan))
+    {
+        blockers.push(Violation::with_reason(
+            "listeners[0].entrypoints[0].configuration.resource",
+            "the client's `Host` would decide which audience its token needs",
+            "the API's public URL, as in `resource: https://api.example.com/tools`, or `audiences`",
+        ));
+    }
+    blockers
+}
+
+fn missing_rule(index: usize, plan: &Plan) -> Option<Violation> {
+    let security = plan.security.as_ref()?;
+    let rule = plan.selection_rule.as_deref().unwrap_or_default();
+    if security.kind != SecurityKind::Jwt || rule.contains("claims") {
+        return None;
+    }
+    let config = JwtConfig::parse(&security.configuration).ok()?;
+    let error = config
+        .missing_rule()
+        .filter(|_| config.require_subscription == Some(false))?;
+    Some(Violation::new(
+        format!("plans[{index}].security.configuration.{}", error.path),
+        error.value,
+        format!("subscriptions, `requiredScopes`, or {}", error.expected),
+    ))
+}
+
+fn lacks_audiences(plan: &Plan) -> bool {
+    plan.security
+        .as_ref()
+        .is_some_and(|security| match security.kind {
+            SecurityKind::Jwt => JwtConfig::parse(&security.configuration)
+                .is_ok_and(|config| config.audiences.is_empty()),
+            SecurityKind::OAuth2 => OAuth2Config::parse(&security.configuration)
+                .is_ok_and(|config| config.audiences.is_empty()),
+            _ => false,
+        })
+}
