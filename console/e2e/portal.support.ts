@@ -180,7 +180,7 @@ export async function publishParcels(system: System, id: string, spec = {}): Pro
     validation: "manual",
     generalConditions: `${id}-Terms`,
   };
-  const trial = { description: "For a first look.", characteristics: ["100 requests a day"] };
+  const trial = { description: "For a first look.", characteristics: ["100 requests a day"], validation: "auto" };
   const api = system.api(id, {
     ...PUBLIC,
     description: "Announce shipments, print labels and track deliveries.",

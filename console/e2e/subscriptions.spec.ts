@@ -27,6 +27,8 @@ test("publishes a plan, approves a subscription, and renews and revokes its key"
   await page.goto(system.url("apis/metered/plans"));
   await button(page, "New plan").click();
   await dialog.getByLabel("Name").fill("Gold");
+  // The default lets a publisher's own subscription pass, which a written choice does not.
+  await page.getByLabel("Subscriptions need approval").uncheck();
   await page.getByLabel("Subscriptions need approval").check();
   await expectAccessible(page);
   await inDialog(page, "Add plan").click();

@@ -13,7 +13,7 @@ export const PUSH_API = {
       endpoints: [{ name: "sample", type: "mock", configuration: { messageContent: "hello", messageCount: 3 } }],
     },
   ],
-  plans: [{ name: "Push", mode: "push", status: "published" }],
+  plans: [{ name: "Push", mode: "push", status: "published", validation: "auto" }],
 };
 
 /** Starts the receiver of a webhook on loopback. It responds with `status`, and counts the messages that it accepts. */

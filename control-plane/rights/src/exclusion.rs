@@ -1,7 +1,7 @@
 //! Exclusions of groups and roles from plans and pages.
 //!
 //! Gravitee's exports name a group or role by its UUID, whereas here its name is its ID. Any user may have been a member of
-//! an unknown UUID, so it excludes all. An unknown name excludes no user: it takes effect when the group is created.
+//! an unknown UUID, so it excludes all. An unknown name would exclude no user, so a write cannot add one.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,9 @@ use tidegate_state::{Collection as _, EnvironmentId, ReadError, StateReader};
 
 use crate::{GROUPS, Member, Principal, User, decode, role};
 
-fn is_uuid(name: &str) -> bool {
+/// Returns whether the name of a group or role is an ID from Gravitee.
+#[must_use]
+pub fn is_uuid(name: &str) -> bool {
     name.split('-').map(str::len).eq([8, 4, 4, 4, 12])
         && name
             .bytes()

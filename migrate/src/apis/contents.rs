@@ -169,7 +169,7 @@ fn report_missing_terms(draft: &Value, findings: &mut Findings<'_>) {
             && !list(draft, "pages").iter().any(is_terms)
         {
             let message = format!(
-                "the plan {:?} has no terms, because {id:?} is not a published Markdown page of the API",
+                "consumers cannot subscribe to the plan {:?}, because {id:?} is not a published Markdown page of the API",
                 text(plan, "name")
             );
             findings.differs(NoticeCode::NoTerms.as_str(), "plans", &message);

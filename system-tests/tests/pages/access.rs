@@ -55,11 +55,7 @@ fn access_is_checked_on_every_ancestor() -> anyhow::Result<()> {
         "typo",
         &json!({"access": {"groups": ["rivlas"], "exclude": true}}),
     );
-    assert!(
-        admin
-            .apply(&misspelt, "--dry-run -o json")?
-            .contains("matches no user")
-    );
+    admin.fails(&admin.apply_line(&misspelt)?, "a group or role that exists")?;
 
     let partner = admin.user(
         "partner",

@@ -27,12 +27,12 @@ fn a_consumer_accepts_the_current_terms_and_their_text_is_kept() -> anyhow::Resu
         consumer.ok(&format!("app create {application}"))?;
     }
     let applied = admin.apply(&offer("Blue", "terms"), "-o json")?;
-    assert!(applied.contains("the plan has no terms"), "{applied}");
-    consumer.ok(&subscribe("early"))?;
+    assert!(applied.contains("cannot subscribe"), "{applied}");
+    consumer.fails(&subscribe("early"), "are not published")?;
 
     let terms = |content: &str| page("terms", &json!({"content": content}));
     let applied = admin.apply(&(offer("Blue", "terms") + &terms("Old")), "-o json")?;
-    assert!(!applied.contains("no terms"), "{applied}");
+    assert!(!applied.contains("cannot subscribe"), "{applied}");
     admin.apply(&terms("Pay ${api.metadata.team}."), "")?;
     consumer.fails(&subscribe("late"), "must be accepted: terms@2")?;
     let declared = "{apiVersion: gravitee.io/v1alpha1, kind: Subscription, metadata: {name: s}, \

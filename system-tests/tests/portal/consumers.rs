@@ -26,13 +26,13 @@ use crate::{
 const NEWS: &str = "type: message, apiVersion: '1', visibility: public, lifecycleState: published,
   listeners: [{type: subscription, entrypoints: [{type: webhook, qos: at-least-once}]}],
   endpointGroups: [{name: all, type: mock, endpoints: [{name: one, type: mock, configuration: {messageCount: 1}}]}],
-  plans: [{name: Push, mode: push, status: published}]";
+  plans: [{name: Push, mode: push, status: published, validation: auto}]";
 
 #[test]
 fn a_consumer_subscribes_and_no_other_user_sees_it() -> anyhow::Result<()> {
     let system = System::start(&TIDEGATE, &[])?;
     let admin = Caller::admin(&system)?;
-    let shop = keyed("Shop", "/shop", system.upstream()?) + "      validation: manual\n" + PUBLIC;
+    let shop = keyed("Shop", "/shop", system.upstream()?) + PUBLIC;
     admin.apply(&shop, "--deploy --wait")?;
     let ada = Visitor::of(&admin.user("ada", &["--in-environment"])?)?;
     let new = json!({"name": "till", "description": null});

@@ -27,7 +27,7 @@ export function TermsField({ path }: { path: Path }): ReactNode {
       label="Terms and conditions"
       description={
         isUnknown
-          ? "This is not a published Markdown page of the API, so the plan has no terms."
+          ? "This is not a published Markdown page of the API, so consumers cannot subscribe."
           : "A published Markdown page that consumers must accept."
       }
       placeholder="None"

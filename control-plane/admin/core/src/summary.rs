@@ -47,6 +47,8 @@ pub struct PlanSummary {
     pub is_push: bool,
     /// Whether a publisher decides on each subscription.
     pub is_manual: bool,
+    /// Whether a consumer's own request is accepted at once. Without `validation`, only a publisher's is.
+    pub is_automatic: bool,
     pub order: i64,
     pub tags: Vec<String>,
     pub characteristics: Vec<String>,
@@ -136,6 +138,7 @@ impl PlanSummary {
             security: fields.security.to_ascii_lowercase().replace('_', "-"),
             is_push: fields.mode.eq_ignore_ascii_case("push"),
             is_manual: fields.validation.eq_ignore_ascii_case("manual"),
+            is_automatic: fields.validation.eq_ignore_ascii_case("auto"),
             order: fields.order.as_i64().unwrap_or_default(),
             tags: strings(fields.tags),
             characteristics: strings(fields.characteristics),

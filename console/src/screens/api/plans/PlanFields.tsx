@@ -43,8 +43,8 @@ export function Approval({ path }: { path: Path }): ReactNode {
     <Checkbox
       label={input.label}
       disabled={input.readOnly}
-      checked={textAt(value).toLowerCase() === "manual"}
-      onChange={(event) => set(event.currentTarget.checked ? "manual" : undefined)}
+      checked={textAt(value).toLowerCase() !== "auto"}
+      onChange={(event) => set(event.currentTarget.checked ? "manual" : "auto")}
     />
   );
 }

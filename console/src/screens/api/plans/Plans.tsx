@@ -88,7 +88,7 @@ export function Component(): ReactNode {
 }
 
 function approval(plan: Json): string {
-  return textAt(plan, "validation").toLowerCase() === "manual" && securityOf(plan) !== "key-less" ? "Needed" : NONE;
+  return textAt(plan, "validation").toLowerCase() !== "auto" && securityOf(plan) !== "key-less" ? "Needed" : NONE;
 }
 
 function limits(plan: Json): string {

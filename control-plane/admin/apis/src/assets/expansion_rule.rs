@@ -111,10 +111,9 @@ impl Impact<'_, '_> {
             {
                 let (before, mut after) = (deployed.check(None), deployed.check(Some(asset)));
                 after.undeployable = without_known(after.undeployable, before.undeployable);
-                // A deployment does not say which of its plans need approval.
-                after.notices.retain(|notice| {
-                    notice.code != NoticeCode::BudgetRenewable && !before.notices.contains(notice)
-                });
+                after
+                    .notices
+                    .retain(|notice| !before.notices.contains(notice));
                 self.add(&deployed.api, ids.len() - 1, after)?;
             }
         }

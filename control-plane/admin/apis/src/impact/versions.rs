@@ -90,7 +90,7 @@ impl<'a> SharedAssets<'a> {
         for plan in &mut api.plans {
             plan.needs_approval = draft
                 .plan(&plan.id)
-                .is_some_and(|drafted| drafted.is_manual);
+                .is_none_or(|drafted| !drafted.is_automatic);
         }
         let mut groups = BTreeMap::<String, SharedPolicyGroup>::new();
         let mut organization = None;

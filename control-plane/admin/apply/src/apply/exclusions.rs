@@ -1,10 +1,11 @@
-//! Reports the plans that exclude a group which does not exist.
+//! Finds the plans that exclude a group which does not exist.
 
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, definition::plans_of};
-use tidegate_control_rights::{GROUPS, unknown_name_effect};
+use tidegate_control_rights::{GROUPS, is_uuid, unknown_name_effect};
 use tidegate_model::{
-    Notice, NoticeCode, api::PlanStatus, check_name, lenient::Lenient as _, lenient_structs,
+    Notice, NoticeCode, Violation, api::PlanStatus, check_name, lenient::Lenient as _,
+    lenient_structs,
 };
 use tidegate_state::{Collection as _, EnvironmentId, StateReader};
 
@@ -15,23 +16,32 @@ lenient_structs! {
     }
 }
 
-/// Returns a warning for each such group in a definition.
+/// Adds a violation for each new name of such a group, which would exclude no one. Returns a warning for each unknown ID,
+/// which excludes everyone.
 pub(super) fn unknown_groups(
     state: &dyn StateReader,
     document: &Value,
+    before: Option<&Value>,
+    violations: &mut Vec<Violation>,
 ) -> Result<Vec<Notice>, AdminError> {
+    // A stored name must not keep the API from being changed.
+    let stored = before.into_iter().flat_map(plans_of).map(Plan::of);
+    let stored: Vec<_> = stored.flat_map(|plan| plan.excluded_groups).collect();
     let mut notices = Vec::new();
     let plans = plans_of(document).iter().map(Plan::of).enumerate();
     for (index, plan) in plans.filter(|(_, plan)| plan.status != PlanStatus::Closed.as_str()) {
         for (position, name) in plan.excluded_groups.into_iter().enumerate() {
             let id = name.to_lowercase();
-            if check_name(&id).is_err() || GROUPS.get(state, EnvironmentId::NONE, &id)?.is_none() {
-                let path = format!("plans[{index}].excludedGroups[{position}]");
-                notices.push(Notice::new(
-                    NoticeCode::UnknownAccess,
-                    path,
-                    unknown_name_effect(name, true),
-                ));
+            if check_name(&id).is_ok() && GROUPS.get(state, EnvironmentId::NONE, &id)?.is_some() {
+                continue;
+            }
+            let path = format!("plans[{index}].excludedGroups[{position}]");
+            if is_uuid(name) || stored.contains(&name) {
+                let effect = unknown_name_effect(name, true);
+                notices.push(Notice::new(NoticeCode::UnknownAccess, path, effect));
+            } else {
+                let expected = "the name of a group that exists";
+                violations.push(Violation::new(path, format!("{name:?}"), expected));
             }
         }
     }

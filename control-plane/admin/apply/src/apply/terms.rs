@@ -1,4 +1,4 @@
-//! Reports the plans whose terms and conditions name no page.
+//! Finds the plans whose terms and conditions name no page. Consumers cannot subscribe to them, so only `tidegate/v2` rejects them.
 
 use tidegate_control_admin_core::{
     AdminError,
@@ -6,7 +6,7 @@ use tidegate_control_admin_core::{
     dry_run, render,
 };
 use tidegate_control_admin_portal::pages;
-use tidegate_model::document::SourceDocument;
+use tidegate_model::{Edition, Violation, document::SourceDocument};
 use tidegate_state::{ApiId, StateReader};
 
 use super::batch::Batch;
@@ -30,10 +30,18 @@ impl Batch<'_> {
             return Ok(());
         }
         let after = dry_run::after(stored, &self.write)?;
-        for (_, result) in apis {
+        for (index, result) in apis {
             let notices =
                 pages::missing_terms(&after, &parsed.environment, &ApiId::unchecked(&result.id))?;
-            result.notices.extend(notices.iter().map(render::notice));
+            let document = parsed.documents.get(*index);
+            if document.is_some_and(|(_, document)| document.edition() == Edition::V2) {
+                self.violations.extend(notices.into_iter().map(|notice| {
+                    let expected = "a published Markdown page of the API, stored or among these files";
+                    Violation::with_reason(notice.path, &notice.message, expected)
+                }));
+            } else {
+                result.notices.extend(notices.iter().map(render::notice));
+            }
         }
         Ok(())
     }

@@ -147,7 +147,7 @@ pub(crate) fn from_definition(draft: &Value, is_started: bool) -> Result<Value, 
         for (field, default) in [
             ("type", "API"),
             ("mode", "STANDARD"),
-            ("validation", "AUTO"),
+            ("validation", "MANUAL"),
         ] {
             set_default(plan, field, default);
             upper_case(plan, &[field]);

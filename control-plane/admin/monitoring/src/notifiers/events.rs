@@ -26,7 +26,7 @@ pub(super) fn of_api_state(is_started: bool) -> EventType {
 
 /// Returns whether a person approves the subscriptions of a plan, and these rest on the credentials of an application.
 pub(super) fn approves_credentials(plan: &PlanSummary) -> bool {
-    plan.is_manual && ["jwt", "oauth2", "mtls"].contains(&plan.security.as_str())
+    !plan.is_automatic && ["jwt", "oauth2", "mtls"].contains(&plan.security.as_str())
 }
 
 fn is_deprecated(api: &ApiRecord) -> bool {

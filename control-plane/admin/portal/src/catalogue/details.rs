@@ -36,7 +36,7 @@ pub(super) fn api(
             description: plan.description.clone(),
             security: connection.security,
             push: plan.is_push,
-            manual_validation: plan.is_manual,
+            manual_validation: !plan.is_automatic,
             characteristics: plan.characteristics.clone(),
             terms_page_id: terms.map(|terms| terms.page_id).unwrap_or_default(),
             snippets: connection.snippets,

@@ -12,10 +12,10 @@ use tidegate_control_admin_core::{
         plain::{PlainHooks, Viewer},
     },
 };
-use tidegate_control_rights::{GROUPS, Target, decode, role, unknown_name_effect};
+use tidegate_control_rights::{GROUPS, Target, decode, is_uuid, role, unknown_name_effect};
 use tidegate_control_score::page_key;
 use tidegate_model::{
-    Notice, NoticeCode,
+    Notice, NoticeCode, Violation,
     access::{Permission, Scope},
     check_name,
     document::PlainKind,
@@ -40,6 +40,50 @@ lenient_structs! {
         roles: &'a [Value] = "access" / "roles",
         excludes: bool = "access" / "exclude",
     }
+}
+
+/// Returns the groups and roles in a page's `access` that do not exist, each with the path of its list.
+fn unknown_names<'a>(
+    state: &dyn StateReader,
+    page: &'a Value,
+) -> Result<Vec<(&'static str, &'a str)>, AdminError> {
+    let References { groups, roles, .. } = References::of(page);
+    let mut unknown = Vec::new();
+    for (path, names) in [("access.groups", groups), ("access.roles", roles)] {
+        for name in names.iter().filter_map(Value::as_str) {
+            let exists = match path {
+                _ if check_name(name).is_err() => false,
+                "access.groups" => GROUPS.get(state, EnvironmentId::NONE, name)?.is_some(),
+                _ => role(state, Scope::Api, name)?
+                    .or(role(state, Scope::Environment, name)?)
+                    .is_some(),
+            };
+            unknown.extend((!exists).then_some((path, name)));
+        }
+    }
+    Ok(unknown)
+}
+
+/// Rejects a new exclusion that would exclude no one. That of an unknown ID excludes everyone.
+fn require_known_exclusions(
+    state: &dyn StateReader,
+    before: Option<&Value>,
+    page: &Value,
+) -> Result<(), AdminError> {
+    if !References::of(page).excludes {
+        return Ok(());
+    }
+    let stored = match before.filter(|before| References::of(before).excludes) {
+        Some(before) => unknown_names(state, before)?,
+        None => Vec::new(),
+    };
+    for (path, name) in unknown_names(state, page)? {
+        if !is_uuid(name) && !stored.contains(&(path, name)) {
+            let expected = "the name of a group or role that exists";
+            return Err(Violation::new(path, format!("{name:?}"), expected).into());
+        }
+    }
+    Ok(())
 }
 
 pub struct Pages;
@@ -88,38 +132,21 @@ impl PlainHooks for Pages {
             request.environment,
             before,
             page,
-        )
+        )?;
+        require_known_exclusions(request.state, before, page)
     }
 
-    /// Groups and roles may come later, as after an import, but a misspelt exclusion excludes no one.
+    /// Groups and roles may come later, as after an import. Until then the page is hidden.
     fn notices(&self, state: &dyn StateReader, page: &Value) -> Result<Vec<Notice>, AdminError> {
-        let mut notices = Vec::new();
-        let References {
-            groups,
-            roles,
-            excludes,
-            ..
-        } = References::of(page);
-        for (field, names) in [("groups", groups), ("roles", roles)] {
-            for name in names.iter().filter_map(Value::as_str) {
-                let exists = match field {
-                    _ if check_name(name).is_err() => false,
-                    "groups" => GROUPS.get(state, EnvironmentId::NONE, name)?.is_some(),
-                    _ => role(state, Scope::Api, name)?
-                        .or(role(state, Scope::Environment, name)?)
-                        .is_some(),
-                };
-                let message = unknown_name_effect(name, excludes);
-                notices.extend((!exists).then(|| {
-                    Notice::new(
-                        NoticeCode::UnknownAccess,
-                        format!("access.{field}"),
-                        message,
-                    )
-                }));
-            }
-        }
-        Ok(notices)
+        let excludes = References::of(page).excludes;
+        let notice = |(path, name): (&str, &str)| {
+            Notice::new(
+                NoticeCode::UnknownAccess,
+                path,
+                unknown_name_effect(name, excludes),
+            )
+        };
+        Ok(unknown_names(state, page)?.into_iter().map(notice).collect())
     }
 
     fn owners(&self, environment: &EnvironmentId, page: &Value) -> Vec<Bytes> {

@@ -81,7 +81,7 @@ pub fn missing_terms(
             && find(state, environment, api_id, plan)?.is_none()
         {
             let message = format!(
-                "{named:?} is not a published Markdown page of the API, so the plan has no terms"
+                "{named:?} is not a published Markdown page of the API, so consumers cannot subscribe to the plan"
             );
             notices.push(Notice::new(
                 NoticeCode::NoTerms,

@@ -37,6 +37,8 @@ pub(super) struct NewSubscription {
     is_custom_key: bool,
     /// Whether to accept it immediately, even if the plan has manual validation.
     pub is_accepted: bool,
+    /// Whether the caller only asks for it, and has no right to create subscriptions of the API.
+    pub is_request: bool,
     /// Scoped idempotency key, from which IDs are derived.
     pub seed: String,
     /// Its webhook, sealed, if the request has one.
@@ -65,6 +67,7 @@ impl NewSubscription {
             key,
             is_custom_key: !request.api_key.is_empty(),
             is_accepted: request.accept,
+            is_request: false,
             seed,
             webhook: None,
             accepted_terms: request.accepted_terms,
@@ -84,7 +87,8 @@ impl NewSubscription {
         plan: &PlanSummary,
         application_id: &ApplicationId,
     ) -> SubscriptionRecord {
-        let status = if plan.is_manual && !self.is_accepted {
+        let needs_approval = plan.is_manual || (self.is_request && !plan.is_automatic);
+        let status = if needs_approval && !self.is_accepted {
             SubscriptionStatus::Pending
         } else {
             SubscriptionStatus::Accepted

@@ -6,13 +6,19 @@ use tidegate_control_admin_core::{
     lookup,
 };
 use tidegate_control_rights::{Principal, Target};
-use tidegate_model::access::{Action, Permission};
+use tidegate_model::{
+    ErrorCode,
+    access::{Action, Permission},
+};
 use tidegate_proto::admin::v1::CreateSubscriptionRequest;
 use tidegate_state::{
     ApiId, EnvironmentId, Op, PlanId, StateReader, SubscriptionRecord, SubscriptionStatus, query,
 };
 
-use super::offer::{Terms, is_offered, terms_not_accepted};
+use super::{
+    create::NewSubscription,
+    offer::{Terms, is_offered, terms_not_accepted},
+};
 
 /// The rules of the kind `Subscription`.
 pub struct SubscriptionRules(pub &'static dyn Terms);
@@ -51,6 +57,20 @@ pub(super) fn api_of_request(
             .require(Permission::Subscription, Action::Create)?;
     }
     Ok(api.id)
+}
+
+/// Returns a new subscription as this caller can create it.
+pub(super) fn as_created_by(
+    state: &dyn StateReader,
+    principal: &Principal<'_>,
+    environment: &EnvironmentId,
+    new: &NewSubscription,
+) -> Result<NewSubscription, AdminError> {
+    let api = lookup::api(state, environment, &new.api)?.value;
+    let target = Target::api(environment, &api.id);
+    let mut created = new.clone();
+    created.is_request = !principal.may(&target, Permission::Subscription, Action::Create)?;
+    Ok(created)
 }
 
 /// The API's side decides everything. The application's side requests a subscription, manages
@@ -122,14 +142,20 @@ fn is_request(
     };
     let target = Target::api(environment, &record.api_id);
 
-    if record.accepted_terms.is_none()
-        && let Some(terms) = terms.current(check.state, environment, &api.id, plan)?
-    {
-        return Err(terms_not_accepted(&terms));
+    if record.accepted_terms.is_none() && !plan.terms.is_empty() {
+        return Err(
+            match terms.current(check.state, environment, &api.id, plan)? {
+                Some(terms) => terms_not_accepted(&terms),
+                None => AdminError::precondition(
+                    ErrorCode::TermsNotAccepted,
+                    "the terms and conditions of the plan are not published".to_owned(),
+                ),
+            },
+        );
     }
     Ok(is_offered(Some(check.principal), &target, plan)?
         && record.metadata.is_empty()
-        && (!plan.is_manual || record.status() == SubscriptionStatus::Pending))
+        && (plan.is_automatic || record.status() == SubscriptionStatus::Pending))
 }
 
 fn keeps_terms(before: &SubscriptionRecord, after: &SubscriptionRecord) -> bool {

@@ -242,10 +242,11 @@ impl subscription_service_server::SubscriptionService for SubscriptionService {
             .await;
         let (target, id) = (environment.clone(), new.id());
         let terms = self.terms;
-        let prepare = move |state: &dyn StateReader| {
+        let prepare = move |state: &dyn StateReader, principal: &Principal<'_>| {
+            let new = rights::as_created_by(state, principal, &target, &new)?;
             create::create(state, &target, slice::from_ref(&new), Origin::New, terms)
         };
-        let committed = self.store.write(&call, prepare).await?;
+        let committed = self.store.write_as(&call, prepare).await?;
         let mut response = self
             .key_response(&call, &committed, environment, id, key)
             .await?;

@@ -1,7 +1,7 @@
 //! Plans that exclude groups which do not exist.
 
 use serde_json::json;
-use tidegate_control_admin_core::DraftSummary;
+use tidegate_control_admin_core::{DraftSummary, testing::assert_rejected};
 use tidegate_control_admin_subscriptions::subscriptions::is_offered;
 use tidegate_control_rights::Target;
 use tidegate_state::query;
@@ -12,10 +12,16 @@ use super::{
 };
 
 #[test]
-fn an_unknown_group_is_reported_and_an_unknown_id_excludes_every_consumer() {
+fn an_unknown_group_is_rejected() {
+    let mut shop = api("shop", "/shop");
+    shop["spec"]["plans"][0]["excludedGroups"] = json!(["press"]);
+    assert_rejected(Cluster::new().deploy(ADMIN, &[shop]), "a group that exists");
+}
+
+#[test]
+fn an_unknown_id_is_reported_and_excludes_every_consumer() {
     for (group, is_reported, is_open) in [
         ("Rivals", false, true),
-        ("press", true, true),
         ("0b6f1c52-7a1e-4c0d-9f3a-5d2e8b7c4a10", true, false),
     ] {
         let mut cluster = Cluster::new();

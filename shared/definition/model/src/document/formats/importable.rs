@@ -74,7 +74,7 @@ pub(super) fn complete(envelope: &mut Value) {
     editor.upper_case("/api", "visibility");
     editor.upper_case("/api", "lifecycleState");
     for plan in editor.entries("/plans") {
-        let defaults = json!({"definitionVersion": "V4", "validation": "AUTO", "flows": []});
+        let defaults = json!({"definitionVersion": "V4", "validation": "MANUAL", "flows": []});
         editor.upper_case(&plan, "validation");
         editor.add_defaults(&plan, &defaults);
         // A v2 plan has milliseconds, which Gravitee would take for seconds.

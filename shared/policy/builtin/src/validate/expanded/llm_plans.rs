@@ -1,12 +1,10 @@
-//! Warns of plans whose clients can avoid a budget or a list of models: through another route, or by subscribing again.
+//! Warns of plans whose clients can avoid a budget or a list of models through another route.
 
 use std::collections::{BTreeSet, HashMap};
 
 use tidegate_model::{
     Notice, NoticeCode,
-    api::{
-        Api, ApiKind, Flow, FlowMode, PathOperator, Plan, PlanStatus, SecurityKind, Selector, Step,
-    },
+    api::{Api, ApiKind, Flow, FlowMode, PathOperator, PlanStatus, Selector, Step},
 };
 use tidegate_policy::{ApiTypes, Placement, Protection};
 
@@ -22,9 +20,6 @@ use crate::{
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Effect {
     Budget,
-    /// A budget that depends on no condition, and that a new subscription does not renew.
-    Cap,
-    RenewableBudget,
     ModelList,
     /// The step names a group that is not known.
     Unknown,
@@ -60,11 +55,11 @@ pub(super) fn check(api: &Api, groups: &dyn PolicyGroups) -> Vec<Notice> {
             anywhere.extend(&coverage.selected);
             coverage.selected.extend(&common.selected);
             coverage.running.extend(&common.running);
-            plans.push((format!("plans[{index}]"), is_automatic(plan), coverage));
+            plans.push((format!("plans[{index}]"), coverage));
         }
     }
     if plans.is_empty() {
-        plans.push(("flows".to_owned(), false, common));
+        plans.push(("flows".to_owned(), common));
     }
     // What a group adds can change every finding.
     if anywhere
@@ -73,7 +68,7 @@ pub(super) fn check(api: &Api, groups: &dyn PolicyGroups) -> Vec<Notice> {
     {
         return notices;
     }
-    for (path, is_open, coverage) in plans {
+    for (path, coverage) in plans {
         let runs =
             |effect: Effect, route: &'static str| coverage.running.contains(&(effect, route));
         // A plan without any list is meant to allow all models.
@@ -95,27 +90,8 @@ pub(super) fn check(api: &Api, groups: &dyn PolicyGroups) -> Vec<Notice> {
                 ));
             }
         }
-        if is_open
-            && ROUTES
-                .into_iter()
-                .any(|route| runs(Effect::RenewableBudget, route) && !runs(Effect::Cap, route))
-        {
-            notices.push(Notice::new(
-                NoticeCode::BudgetRenewable,
-                format!("{path}.validation"),
-                "a consumer gets a full budget again with each new subscription, which needs no approval",
-            ));
-        }
     }
     notices
-}
-
-fn is_automatic(plan: &Plan) -> bool {
-    !plan.needs_approval
-        && plan
-            .security
-            .as_ref()
-            .is_some_and(|security| security.kind != SecurityKind::KeyLess)
 }
 
 /// Reads the effects of flows, and those of each group only once.
@@ -152,16 +128,12 @@ impl Reader<'_> {
     }
 
     fn effects(&mut self, flow: &Flow) -> Effects {
-        let is_conditional = flow.selectors.iter().any(|selector| matches!(selector, Selector::Condition { condition, .. } if !condition.trim().is_empty()));
         let mut all = Effects::new();
         for (_, step) in enabled(&flow.request) {
-            let mut effects = match step.shared_policy_group() {
+            let effects = match step.shared_policy_group() {
                 Some(name) => self.of_group(name),
                 None => of_step(step),
             };
-            if is_conditional || has_condition(step) {
-                effects.remove(&Effect::Cap);
-            }
             all.extend(effects);
         }
         all
@@ -182,12 +154,6 @@ impl Reader<'_> {
     }
 }
 
-fn has_condition(step: &Step) -> bool {
-    step.condition
-        .as_deref()
-        .is_some_and(|text| !text.trim().is_empty())
-}
-
 fn of_step(step: &Step) -> Effects {
     let Some(policy) =
         find(&step.policy).filter(|policy| policy.declaration().api_types == ApiTypes::Llm)
@@ -197,11 +163,7 @@ fn of_step(step: &Step) -> Effects {
     let configuration = normalized(&step.configuration).unwrap_or_default();
     let report = policy.check(&configuration, &Placement::default());
     match report.budget {
-        Some(budget) if budget.is_renewable => {
-            Effects::from([Effect::Budget, Effect::RenewableBudget])
-        }
-        Some(_) if has_condition(step) => Effects::from([Effect::Budget]),
-        Some(_) => Effects::from([Effect::Budget, Effect::Cap]),
+        Some(_) => Effects::from([Effect::Budget]),
         None if report.protection == Protection::Access => Effects::from([Effect::ModelList]),
         None => Effects::new(),
     }
