@@ -114,7 +114,7 @@ test("a form begins with its task, and an expression is completed and checked", 
   const condition = panel.getByLabel("Step condition");
   for (const [text, warning] of [
     ["{#requst.method == 'GET'}", /requst.*request/],
-    ["#request.method == 'GET'", /braces/],
+    ["request.method == 'GET'", /braces/],
   ] as const) {
     await condition.fill(text);
     await expect(condition).toHaveAccessibleDescription(warning);

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from itertools import product
 
 from harness.definitions import Variant, flow, step
-from harness.model import Api, Case, Differs, Json
+from harness.model import REJECTED, Api, Case, Differs, Json
 from subjects._policies import SHOW_KEY, policy_api
 
 ROW = "`ip-filtering`"
@@ -34,6 +34,7 @@ def apis() -> Iterator[Api]:
     table = {
         f"{kind}-{number}": filtering({kind: entries}, *clients)
         for kind, (number, entries) in product(("whitelistIps", "blacklistIps"), enumerate(ENTRIES))
+        if entries
     }
     # A blacklist also denies the first and the last address of a range.
     for number, ends in ((2, (8, 11)), (3, (8,))):
@@ -74,3 +75,5 @@ def apis() -> Iterator[Api]:
         "six-range": filtering(FORWARDED | {"blacklistIps": ["fd00::/64"]}, forwarded("fd00::1", stricter)),
     }
     yield policy_api("ip-filtering", table)
+    empty = filtering({"whitelistIps": []}, Case(differs=[Differs(ROW, "status", 200, REJECTED)]))
+    yield policy_api("ip-filtering-empty", {"whitelist": empty})

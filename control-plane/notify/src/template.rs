@@ -41,7 +41,15 @@ pub fn check_templates(webhook: &Webhook) -> Result<(), Violation> {
         .keys()
         .map(|name| (name.clone(), "secret".to_owned()));
     let event = Event::new(EventType::AlertFired, "DEFAULT", 0, "");
-    render_or(Err, compile_strictly, webhook, &secrets.collect(), &event, "API").map(drop)
+    render_or(
+        Err,
+        compile_strictly,
+        webhook,
+        &secrets.collect(),
+        &event,
+        "API",
+    )
+    .map(drop)
 }
 
 /// Also fails for a format that would be ignored, which only a stored notifier may have.

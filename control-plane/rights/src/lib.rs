@@ -23,7 +23,7 @@ pub use self::{
         ENVIRONMENTS, GROUPS, MEMBERSHIPS, PASSWORDS, ROLES, USERS, decode, encode, role,
     },
     error::AccessError,
-    exclusion::{group_keeps_members, group_requires_mapping, unknown_name_effect},
+    exclusion::{group_keeps_members, group_requires_mapping, is_uuid, unknown_name_effect},
     id_set::IdSet,
     membership::{Declaration, Membership},
     principal::{Principal, Visible},

@@ -246,7 +246,8 @@ edge:
     enabled: false
     size: 1Gi
     storageClass: ""
-  # Sharding tags; "!tag" excludes. They select the APIs of these edges, and rollouts select edges by them.
+  # Sharding tags; "!tag" excludes. They select the APIs of these edges, and rollouts select edges by them. Without a tag
+  # to include, the edges serve only untagged APIs, and with "*" all.
   tags: []
   # Networks of proxies in front, such as an ingress controller. X-Forwarded-For is ignored from others.
   trustedProxies: []

@@ -539,13 +539,15 @@ fn session(
     rejections: Vec<edge::ObjectRejection>,
 ) -> EdgeSession {
     let boot_id = uuid::Uuid::new_v4();
+    let selector = &config.identity.selector;
     let info = EdgeInfo {
         edge_id: endpoints.id.clone(),
         boot_id: boot_id.to_string(),
         version: tidegate_version::VERSION.to_owned(),
         region: config.identity.region.clone(),
         environment: member.environment().to_owned(),
-        tags: config.identity.tags.clone(),
+        tags: selector.clone().untagged_only(false).to_list(),
+        untagged_only: selector.is_untagged_only(),
         addresses: endpoints.by_name(),
         trusts_all_clients: config.forwarding.trusts_all(),
         lacks_geoip_database: config.geoip_database.is_none(),
@@ -571,7 +573,7 @@ fn node_info(config: &Config, edge_id: &str) -> anyhow::Result<NodeInfo> {
     let identity = &config.identity;
     Ok(NodeInfo {
         id: edge_id.to_owned(),
-        tags: TagSelector::parse(&identity.tags)?,
+        tags: TagSelector::parse_setting(&identity.tags)?,
         tenant: identity.tenant.clone(),
         region: Some(identity.region.clone()).filter(|region| !region.is_empty()),
         version: env!("CARGO_PKG_VERSION").to_owned(),

@@ -238,7 +238,10 @@ fn check(written: Value, findings: &mut Findings<'_>) -> Checked {
     }
     findings.notices(&document.notices);
     findings.notices(&notices);
-    findings.notices(&tidegate_check::edition::safe_default_differences(kind, &document.canonical));
+    findings.notices(&tidegate_check::edition::safe_default_differences(
+        kind,
+        &document.canonical,
+    ));
     let blockers = tidegate_check::undeployable_asset(&stored, &asset);
     Ok(Version::new(document.canonical, blockers, &notices))
 }

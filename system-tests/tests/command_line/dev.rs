@@ -211,7 +211,8 @@ fn settings_files_and_variables_reach_the_processes() -> anyhow::Result<()> {
         folder.path().join("edge.toml"),
         folder.path().join("control.toml"),
     );
-    let provider = "[[secret-providers]]\nid = \"env\"\ntype = \"env\"\nprefix = \"DEV_TEST_\"\nallow = []\n";
+    let provider =
+        "[[secret-providers]]\nid = \"env\"\ntype = \"env\"\nprefix = \"DEV_TEST_\"\nallow = []\n";
     let settings = format!("region = \"mars\"\ntenant = \"secret://env/TENANT\"\n{provider}");
     std::fs::write(&edge, settings)?;
     std::fs::write(&control, "\u{feff}log-format = \"json\"\r\n")?;

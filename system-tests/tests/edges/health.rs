@@ -181,7 +181,14 @@ fn every_node_names_each_broken_api_with_its_region_and_cause() -> anyhow::Resul
     let edge = join(
         &system,
         "fra",
-        &["--region", "eu", "--via", &via, "--memory-budget-mib=16", "--tags=*"],
+        &[
+            "--region",
+            "eu",
+            "--via",
+            &via,
+            "--memory-budget-mib=16",
+            "--tags=*",
+        ],
     )?;
     join(&system, "nyc", &["--region", "us", "--tags", "us"])?;
     eventually("the edge to follow the relay", TEST_TIMEOUT, || {

@@ -36,7 +36,9 @@ fn the_official_suite_passes() -> anyhow::Result<()> {
         }
         operator.cluster.keep_logs(&output.join("pods"))?;
         operator.sh(&tools.crd_script(Channel::Experimental))?;
-        operator.install("--set gatewayApi.enabled=true,edge.service.type=ClusterIP,control.replicas=1")?;
+        operator.install(
+            "--set gatewayApi.enabled=true,edge.service.type=ClusterIP,control.replicas=1",
+        )?;
         operator.sh("kubectl wait gatewayclass/tidegate --for condition=Accepted --timeout 2m")?;
         let declared = operator.sh(
             "kubectl get gatewayclass/tidegate -o 'jsonpath={.status.supportedFeatures[*].name}'",

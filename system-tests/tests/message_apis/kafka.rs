@@ -302,3 +302,29 @@ fn failover_uses_the_endpoint_that_can_be_reached() -> anyhow::Result<()> {
     assert_eq!(edge.post("/down", &[], "a")?.status, 502);
     Ok(())
 }
+
+#[test]
+fn each_user_of_one_client_gets_all_messages() -> anyhow::Result<()> {
+    let cluster = Cluster::shared("users", 1)?;
+    let user = json!({"attributes": [{"name": "user", "value": "{#request.params.getFirst('user') ?: 'none'}"}]});
+    let api = |name| {
+        kafka_api(name, &cluster).steps("request", &[step("policy-assign-attributes", &user)])
+    };
+    let shared = api("shared").set("/listeners/0/entrypoints/0/separateCallers", false);
+    let edge = Edge::start(&[api("own"), shared.qos("at-most-once")])?;
+    edge.publish("/own", "first")?;
+    edge.publish("/own", "second")?;
+    for (target, expected) in [
+        ("/own?limit=1&user=ada", "first"),
+        ("/own?limit=1&user=bob", "first"),
+        ("/shared?limit=1&user=ada", "first"),
+        ("/shared?limit=1&user=bob", "second"),
+    ] {
+        assert_eq!(
+            contents(&edge.page(target, "shop")?),
+            [expected],
+            "{target}"
+        );
+    }
+    Ok(())
+}

@@ -128,7 +128,7 @@ fn tombstones_and_binary_keys_reach_every_kind_of_client() -> anyhow::Result<()>
         ],
         [400, 400, 202]
     );
-    let mut socket = edge.websocket("/open", &[])?;
+    let mut socket = edge.websocket("/open", &[(super::fixture::CLIENT, "socket")])?;
     socket.send(Message::text(""))?;
     assert_eq!(
         [socket.read()?, socket.read()?, socket.read()?],

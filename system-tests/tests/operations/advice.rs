@@ -34,7 +34,6 @@ fn advice_changes_no_exit_code_and_ends_when_it_is_followed() -> anyhow::Result<
     )?;
     let shop = |spec: &str| keyless_with("Shop", "/shop", ([127, 0, 0, 1], 9).into(), spec);
     let careless = "  properties: [{key: password, value: hush}]
-  flows: [{request: [{policy: rate-limit, configuration: {mode: exact, rate: {limit: 1}}}]}]
 ";
     system.deploy("shop.yaml", &shop(careless))?;
     bundle(&system, "spare", &[])?;
@@ -51,7 +50,6 @@ fn advice_changes_no_exit_code_and_ends_when_it_is_followed() -> anyhow::Result<
         ),
         ("BACKUP_MISSING", "none"),
         ("SECRET_IN_DEFINITION", "DEFAULT/Shop"),
-        ("LIMIT_FAILS_OPEN", "DEFAULT/Shop"),
     ];
     let others = [
         ("ADMIN_TOKEN_ON_NODE", "node 1"),

@@ -102,6 +102,9 @@ fn check_data_directory(system: &System, callback: &Callback, level: u32) -> any
     if level >= 8 {
         level_8::check(system, address)?;
     }
+    if level >= 8 {
+        check_untagged_edge(system)?;
+    }
     check_levels(system)?;
     check_rollback(system, &edge)
 }
@@ -164,6 +167,30 @@ fn check_default_owner(system: &System) -> anyhow::Result<()> {
     system.ok(&["user", "create", "ada", "--no-password"])?;
     system.ok(&["member", "transfer", "ada", "--api", "Orders"])?;
     assert_eq!(owner()?, "ada");
+    Ok(())
+}
+
+/// An edge without tags holds up the next level while it would lose the tagged APIs.
+fn check_untagged_edge(system: &System) -> anyhow::Result<()> {
+    let bundle = system.ok(&["token", "create", "--kind", "edge"])?;
+    let bundle = system.write("plain.join", &bundle)?;
+    let control = format!(
+        "--control=https://{}",
+        system.address("control", 0, "grpc")?
+    );
+    system.add_edge("plain", &bundle, &[&control])?;
+    eventually("the edge to connect", TEST_TIMEOUT, || {
+        Ok(system.ok(&["edges"])?.contains("plain"))
+    })?;
+    let error = system.fails(&["cluster", "raise-level"])?;
+    ensure!(
+        error.contains("plain") && error.contains("add '*'"),
+        "{error}"
+    );
+    // The recorded edge has no tags either, and is listed for a day after the recording.
+    for edge in ["plain", "edge-1"] {
+        system.ok(&["edges", "revoke", edge])?;
+    }
     Ok(())
 }
 

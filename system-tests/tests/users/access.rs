@@ -102,7 +102,10 @@ fn whoami_uses_saved_login() -> anyhow::Result<()> {
     std::fs::create_dir_all(&dev)?;
     std::fs::copy(&endpoints, dev.join("endpoints.json"))?;
     let ambiguous = run(&["app", "create", "shop"])?;
-    assert!(String::from_utf8_lossy(&ambiguous.stderr).contains("--context dev"), "{ambiguous:?}");
+    assert!(
+        String::from_utf8_lossy(&ambiguous.stderr).contains("--context dev"),
+        "{ambiguous:?}"
+    );
     assert!(run(&["get", "apis"])?.status.success());
     for context in ["dev", "default"] {
         let created = run(&["--context", context, "app", "create", context])?;

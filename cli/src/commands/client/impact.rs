@@ -87,7 +87,11 @@ impl<'a> Change<'a> {
     }
 
     /// Like [`Self::announce`], but fails if the action would open access without the user's consent.
-    pub(crate) async fn check(self, global: &Global, allows_breaking: bool) -> Result<Shown, Failure> {
+    pub(crate) async fn check(
+        self,
+        global: &Global,
+        allows_breaking: bool,
+    ) -> Result<Shown, Failure> {
         if allows_breaking {
             return Ok(self.announce(global).await);
         }
@@ -98,12 +102,15 @@ impl<'a> Change<'a> {
             Err(_) => return Ok(Shown::default()),
         };
         let mut found = preview.impact.iter().flat_map(|impact| &impact.findings);
-        let opens = found.any(|finding| finding.breaking && FindingKind::opens_access(&finding.code));
+        let opens =
+            found.any(|finding| finding.breaking && FindingKind::opens_access(&finding.code));
         if !opens {
             return Ok(Shown::print(global, &preview.impact));
         }
         let lines = findings::lines(&preview.impact).into_iter();
-        let causes: Vec<_> = lines.map(|line| format!("{}: {}", line.label, line.text)).collect();
+        let causes: Vec<_> = lines
+            .map(|line| format!("{}: {}", line.label, line.text))
+            .collect();
         Err(Failure::failed(format!(
             "this opens access, so nothing was changed\n{}\nif that is intended, add --allow-breaking",
             causes.join("\n")

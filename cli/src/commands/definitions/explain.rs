@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tidegate_model::{field_docs::{describe_safe_default, describe_v2_default}, lenient::Lenient as _, schema::Applies};
+use tidegate_model::{field_docs::describe_default, lenient::Lenient as _, schema::Applies};
 use tidegate_policies::{
     ApiTypes, Keywords as Marks, POLICIES, SECURITY_KINDS, describe_applies, find, find_security,
     resolved,
@@ -80,7 +80,12 @@ pub(crate) fn run(format: Format, name: Option<&str>) -> Result<(), Failure> {
         Subject::Fields(field, rows) => (paragraph(&field).trim_start().to_owned(), rows),
     };
     if format == Format::Wide {
-        let rows = rows.iter().map(|row| json!(row)).collect();
+        let with_shown_default = |row: &FieldRow| {
+            let mut cells = json!(row);
+            cells["default"] = json!(row.shown_default());
+            cells
+        };
+        let rows = rows.iter().map(with_shown_default).collect();
         return output::list(format, FIELD_COLUMNS, rows);
     }
     output::line(&summary)?;
@@ -109,7 +114,7 @@ fn fields_below(schema: &Value, path: &str) -> Result<Vec<FieldRow>, Failure> {
 /// Formats a field as a paragraph, because names and choices are too long for columns.
 fn paragraph(row: &FieldRow) -> String {
     let mut head = format!("{}: {}", row.member, row.value);
-    if let Some(default) = row.default.as_ref().filter(|value| !value.is_null()) {
+    if let Some(default) = row.shown_default() {
         head.push_str(&format!(", default {}", output::cell(default)));
     }
     let mut paragraph = format!("\n{}", wrap(&head, INDENT));
@@ -238,7 +243,7 @@ fn alternatives(schema: &Value) -> impl Iterator<Item = &Value> {
     lists.flat_map(move |list| schema[list].as_array().into_iter().flatten())
 }
 
-/// The first paragraph in one line, when the field applies, and its default in `tidegate/v2`; `-o json` has all of it.
+/// The first paragraph in one line, when the field applies, and where its default does not; `-o json` has all of it.
 fn description(schema: &Value) -> String {
     let text = Keywords::of(schema).description;
     let paragraph = text.split("\n\n").next().unwrap_or_default();
@@ -247,10 +252,15 @@ fn description(schema: &Value) -> String {
     let conditions: Vec<_> = others.map(|other| Applies::Unless(other, &[])).collect();
     let mut sentences = vec![paragraph.replace('\n', " ")];
     sentences.extend(describe_applies(schema));
-    sentences.extend(describe_v2_default(marks.v2_default, &conditions));
-    let others = marks.v2_unless.iter().chain(marks.safe_unless.iter()).flatten();
-    let conditions: Vec<_> = others.map(|other| Applies::Unless(other, &[])).collect();
-    sentences.extend(describe_safe_default(marks.safe_default, &conditions));
+    if !marks.written_default().is_null() {
+        let is_safe = !marks.safe_default.is_null();
+        sentences.extend(describe_default(&conditions, marks.default, is_safe));
+    }
+    for other in marks.safe_unless.iter().flatten() {
+        sentences.push(format!(
+            "In Gravitee's formats the default does not apply with `{other}`."
+        ));
+    }
     sentences.join(" ")
 }
 
@@ -297,12 +307,12 @@ mod tests {
     }
 
     #[test]
-    fn states_the_default_of_v2() {
+    fn states_where_the_default_does_not_apply() {
         let field =
             json!({"description": "A mode.", "x-v2-default": "local", "x-v2-unless": ["other"]});
         assert_eq!(
             description(&field),
-            "A mode. In `tidegate/v2` the default is `local`. That default does not apply with `other`."
+            "A mode. The default does not apply with `other`. Where it does not apply, and in Gravitee's formats, the field stays unset."
         );
     }
 

@@ -21,7 +21,9 @@ pub(crate) async fn start(global: &Global, target: ResourceRef) -> Result<(), Fa
         let change = Change::new(Action::Deploy, Some(kind), &target.name);
         let checked = change.check(global, false).await;
         let shown = checked.map_err(|failure| {
-            failure.map_message(|message| message.replace("add --allow-breaking", "use `deploy --allow-breaking`"))
+            failure.map_message(|message| {
+                message.replace("add --allow-breaking", "use `deploy --allow-breaking`")
+            })
         })?;
         let request = DeployApiRequest {
             environment: global.environment.clone(),

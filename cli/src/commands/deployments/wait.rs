@@ -82,10 +82,13 @@ fn summary(name: &str, progress: &DeploymentProgress, active: usize) -> String {
     if !progress.required_tags.is_empty() {
         add("an edge needs all of", progress.required_tags.join(","));
     }
-    let others = progress.other_edge_tags.iter().map(|tags| match tags.as_str() {
-        "" => "none, which selects only untagged APIs",
-        tags => tags,
-    });
+    let others = progress
+        .other_edge_tags
+        .iter()
+        .map(|tags| match tags.as_str() {
+            "" => "none, which selects only untagged APIs",
+            tags => tags,
+        });
     let others = others.collect::<Vec<_>>().join("; ");
     if others.is_empty() {
         add("connected edges", "none".to_owned());

@@ -242,7 +242,9 @@ pub(super) fn start_edge(
         add_default(&mut command, settings.as_deref(), KAFKA_DOMAIN);
         add_default(&mut command, settings.as_deref(), KAFKA_UNIQUE_PORTS);
     }
-    if !edge.tags.is_empty() {
+    if edge.tags.is_empty() {
+        add_default(&mut command, settings.as_deref(), ALL_TAGS);
+    } else {
         command.arg(format!("--tags={}", edge.tags));
     }
     add_default(&mut command, settings.as_deref(), LOOPBACK_WEBHOOKS);
@@ -258,6 +260,12 @@ struct DefaultSetting {
     name: &'static str,
     value: &'static str,
 }
+
+/// So that a manifest which is tagged for production also runs here.
+const ALL_TAGS: DefaultSetting = DefaultSetting {
+    name: "tags",
+    value: tidegate_model::tags::WILDCARD,
+};
 
 const LOOPBACK_WEBHOOKS: DefaultSetting = DefaultSetting {
     name: "webhook-allowed-networks",

@@ -1,7 +1,9 @@
 //! Reads the specification and the manager of an object.
 
 use serde_json::Value;
-use tidegate_control_admin_core::{AdminError, DraftSummary, definition::text, lookup, managers, masks};
+use tidegate_control_admin_core::{
+    AdminError, DraftSummary, definition::text, lookup, managers, masks,
+};
 use tidegate_control_admin_portal::pages;
 use tidegate_control_admin_users::members::require_listable;
 use tidegate_control_rights::{GROUPS, Membership, Principal};

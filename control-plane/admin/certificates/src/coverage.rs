@@ -172,9 +172,10 @@ impl Check<'_> {
         if covered.is_subset(&folded) && certificates.iter().all(|own| own.required().is_empty()) {
             return Ok(None);
         }
-        let excluding = self.selectors(environment)?.into_iter().find(|edge| {
-            edge.accepts(tags) && !certificates.iter().any(|own| edge.accepts(own))
-        });
+        let excluding = self
+            .selectors(environment)?
+            .into_iter()
+            .find(|edge| edge.accepts(tags) && !certificates.iter().any(|own| edge.accepts(own)));
         Ok(excluding.map(|edge| {
             let edges = if edge.is_untagged_only() {
                 "edges that include no tag".to_owned()

@@ -66,9 +66,13 @@ impl PlainHooks for Certificates {
             let api = found
                 .ok_or_else(|| Violation::new("api", &name, "the ID or name of an API"))?
                 .value;
+            let draft = lookup::document(&api)?;
             if document["tags"].is_null()
-                && let Ok(tags) = Vec::deserialize(&lookup::document(&api)?["tags"])
+                && let Ok(tags) = Vec::deserialize(&draft["tags"])
             {
+                if let Some(tag_match) = draft.get("tagMatch") {
+                    document["tagMatch"] = tag_match.clone();
+                }
                 document["tags"] = json!(tags);
                 spec.tags = tags;
             }

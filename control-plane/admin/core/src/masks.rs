@@ -4,7 +4,11 @@ use std::{collections::HashSet, ptr};
 
 use serde_json::Value;
 use tidegate_control_rights::{Principal, Target};
-use tidegate_model::{Kind, Violation, access::{Action, Permission}, schema::Secrecy};
+use tidegate_model::{
+    Kind, Violation,
+    access::{Action, Permission},
+    schema::Secrecy,
+};
 use tidegate_policies::secrets::{SecretValue, visit_secrets};
 use tidegate_sealing::is_sealed;
 use tidegate_state::ReadError;
@@ -15,7 +19,11 @@ const CHANGED_MASK: &str = "<hidden secret, changed>";
 
 /// Returns whether the caller may edit a part of `target`, and so has to send its whole document back.
 pub fn sees_secrets(principal: &Principal<'_>, target: &Target) -> Result<bool, ReadError> {
-    for permission in [Permission::Definition, Permission::GatewayDefinition, Permission::Plan] {
+    for permission in [
+        Permission::Definition,
+        Permission::GatewayDefinition,
+        Permission::Plan,
+    ] {
         if principal.may(target, permission, Action::Update)? {
             return Ok(true);
         }
@@ -40,7 +48,8 @@ pub fn masked_versions(kind: Kind, from: &Value, to: &Value) -> (Value, Value) {
     let secrets = Secrets::of(kind, &masked_to);
     visit_scalars(&mut masked_to, Some(from), &mut |value, earlier| {
         if secrets.contains(value) {
-            let is_changed = earlier.is_some_and(|earlier| earlier_secrets.contains(earlier) && *earlier != *value);
+            let is_changed = earlier
+                .is_some_and(|earlier| earlier_secrets.contains(earlier) && *earlier != *value);
             *value = if is_changed { CHANGED_MASK } else { MASK }.into();
         }
     });
@@ -52,7 +61,9 @@ pub fn masked_versions(kind: Kind, from: &Value, to: &Value) -> (Value, Value) {
 /// Replaces the secrets and masks of a reader's document with the stored secrets, so that no comparison confirms a guess.
 /// The result must never be stored. Returns whether it had a secret.
 pub fn ignore_secrets(kind: Kind, document: &mut Value, stored: Option<&Value>) -> bool {
-    let stored_secrets = stored.map(|stored| Secrets::of(kind, stored)).unwrap_or_default();
+    let stored_secrets = stored
+        .map(|stored| Secrets::of(kind, stored))
+        .unwrap_or_default();
     let secrets = Secrets::of(kind, document);
     let mut replaced = Secrets::default();
     visit_scalars(document, stored, &mut |value, counterpart| {
@@ -75,19 +86,30 @@ pub fn ignore_secrets(kind: Kind, document: &mut Value, stored: Option<&Value>) 
 
 /// Rejects each mask. To keep the stored secret instead would let a changed document send it elsewhere.
 pub fn violations(document: &Value) -> Vec<Violation> {
-    let expected = "the secret itself, or a `#secrets` reference: this is the mask that readers get";
+    let expected =
+        "the secret itself, or a `#secrets` reference: this is the mask that readers get";
     let paths = mask_paths(document).into_iter();
-    paths.map(|path| Violation::new(path.trim_start_matches('.'), MASK, expected)).collect()
+    paths
+        .map(|path| Violation::new(path.trim_start_matches('.'), MASK, expected))
+        .collect()
 }
 
 fn mask_paths(value: &Value) -> Vec<String> {
     match value {
         Value::Array(items) => {
-            let below = |(index, item)| mask_paths(item).into_iter().map(move |path| format!("[{index}]{path}"));
+            let below = |(index, item)| {
+                mask_paths(item)
+                    .into_iter()
+                    .map(move |path| format!("[{index}]{path}"))
+            };
             items.iter().enumerate().flat_map(below).collect()
         }
         Value::Object(fields) => {
-            let below = |(name, field)| mask_paths(field).into_iter().map(move |path| format!(".{name}{path}"));
+            let below = |(name, field)| {
+                mask_paths(field)
+                    .into_iter()
+                    .map(move |path| format!(".{name}{path}"))
+            };
             fields.iter().flat_map(below).collect()
         }
         scalar => Vec::from_iter(is_mask(scalar).then(String::new)),
@@ -122,15 +144,23 @@ fn is_hidden(secret: &SecretValue<'_>) -> bool {
     let text = secret.text;
     // A field that may hold a secret may also hold a setting, a location or a public key.
     let is_public = matches!(text, "true" | "false")
-        || ["http://", "https://", "/", "-----BEGIN "].iter().any(|start| text.starts_with(start));
+        || ["http://", "https://", "/", "-----BEGIN "]
+            .iter()
+            .any(|start| text.starts_with(start));
     secret.is_literal() && !is_sealed(text) && (secret.secrecy == Secrecy::Secret || !is_public)
 }
 
 /// Visits each scalar of `value` with the one at its place in `other`.
-fn visit_scalars(value: &mut Value, other: Option<&Value>, visitor: &mut dyn FnMut(&mut Value, Option<&Value>)) {
+fn visit_scalars(
+    value: &mut Value,
+    other: Option<&Value>,
+    visitor: &mut dyn FnMut(&mut Value, Option<&Value>),
+) {
     match value {
         Value::Array(items) => {
-            let others = other.and_then(Value::as_array).map_or(&[][..], Vec::as_slice);
+            let others = other
+                .and_then(Value::as_array)
+                .map_or(&[][..], Vec::as_slice);
             for (index, item) in items.iter_mut().enumerate() {
                 let counterpart = counterpart(item, index, others);
                 visit_scalars(item, counterpart, visitor);
@@ -148,10 +178,20 @@ fn visit_scalars(value: &mut Value, other: Option<&Value>, visitor: &mut dyn FnM
 /// Finds the version of an item in another list: near its index with the same identity, or else at its index.
 fn counterpart<'a>(item: &Value, index: usize, others: &'a [Value]) -> Option<&'a Value> {
     const DISTANCE_MAX: usize = 16;
-    let is_same = |other: &&Value| ["id", "name", "key", "policy"].iter().all(|field| item.get(field) == other.get(field));
-    let mut near = others.iter().skip(index.saturating_sub(DISTANCE_MAX)).take(2 * DISTANCE_MAX);
+    let is_same = |other: &&Value| {
+        ["id", "name", "key", "policy"]
+            .iter()
+            .all(|field| item.get(field) == other.get(field))
+    };
+    let mut near = others
+        .iter()
+        .skip(index.saturating_sub(DISTANCE_MAX))
+        .take(2 * DISTANCE_MAX);
     let at_index = others.get(index);
-    at_index.filter(is_same).or_else(|| near.find(is_same)).or(at_index)
+    at_index
+        .filter(is_same)
+        .or_else(|| near.find(is_same))
+        .or(at_index)
 }
 
 #[cfg(test)]
@@ -170,21 +210,36 @@ mod tests {
         let resource = json!({"type": "oauth2", "configuration": {"clientSecret": "hush"}});
         let store = json!({"sharedConfiguration": {"ssl": {"keyStore": {"password": "hush"}}}});
         for (mut document, path) in [
-            (json!({"resources": [resource]}), "resources[0].configuration.clientSecret"),
-            (json!({"endpointGroups": [store]}), "endpointGroups[0].sharedConfiguration.ssl.keyStore.password"),
-            (with_header("Authorization", "Bearer hush"), "flows[0].request[0].configuration.addHeaders[0].value"),
+            (
+                json!({"resources": [resource]}),
+                "resources[0].configuration.clientSecret",
+            ),
+            (
+                json!({"endpointGroups": [store]}),
+                "endpointGroups[0].sharedConfiguration.ssl.keyStore.password",
+            ),
+            (
+                with_header("Authorization", "Bearer hush"),
+                "flows[0].request[0].configuration.addHeaders[0].value",
+            ),
         ] {
             assert_eq!(violations(&document), []);
             mask(Kind::Api, &mut document);
             assert!(!document.to_string().contains("hush"), "{document}");
-            let paths: Vec<_> = violations(&document).into_iter().map(|violation| violation.path).collect();
+            let paths: Vec<_> = violations(&document)
+                .into_iter()
+                .map(|violation| violation.path)
+                .collect();
             assert_eq!(paths, [path]);
         }
     }
 
     #[test]
     fn references_and_other_values_stay() {
-        for (name, value) in [("Authorization", "{#secrets.get('/env/A')}"), ("X-Team", "payments")] {
+        for (name, value) in [
+            ("Authorization", "{#secrets.get('/env/A')}"),
+            ("X-Team", "payments"),
+        ] {
             let mut document = with_header(name, value);
             mask(Kind::Api, &mut document);
             assert_eq!(document, with_header(name, value));
@@ -196,7 +251,8 @@ mod tests {
         let stored = with_header("Authorization", "hush");
         let (from, to) = masked_versions(Kind::Api, &stored, &stored);
         assert_eq!(from, to);
-        let (from, to) = masked_versions(Kind::Api, &stored, &with_header("Authorization", "other"));
+        let (from, to) =
+            masked_versions(Kind::Api, &stored, &with_header("Authorization", "other"));
         assert_eq!(from, with_header("Authorization", MASK));
         assert_eq!(to, with_header("Authorization", CHANGED_MASK));
     }

@@ -26,7 +26,12 @@ impl SealedValues {
     }
 
     /// Like [`Self::apply`], for the secrets that are stored in plain text.
-    pub fn apply_to_plain_text(self, kind: Kind, document: &mut Value, stored: Option<&Value>) -> Option<Notice> {
+    pub fn apply_to_plain_text(
+        self,
+        kind: Kind,
+        document: &mut Value,
+        stored: Option<&Value>,
+    ) -> Option<Notice> {
         (self == Self::Hidden && ignore_secrets(kind, document, stored)).then(not_compared)
     }
 }

@@ -133,7 +133,12 @@ fn compile_flow(
 }
 
 fn safeguard(flow: &Flow, groups: &dyn PolicyGroups) -> Safeguard {
-    let phases = [&flow.request, &flow.response, &flow.publish, &flow.subscribe];
+    let phases = [
+        &flow.request,
+        &flow.response,
+        &flow.publish,
+        &flow.subscribe,
+    ];
     let safeguards = phases.map(|steps| Safeguard::of_steps(steps, groups));
     safeguards.into_iter().fold(Safeguard::None, Ord::max)
 }

@@ -223,7 +223,10 @@ impl Flows {
             let candidates = matching.iter().filter(|(_, http)| {
                 is_widened || http.is_written_for(&exchange.request.method, path_info)
             });
-            selection::best(candidates.map(|(index, http)| (*index, &http.path)), path_info)
+            selection::best(
+                candidates.map(|(index, http)| (*index, &http.path)),
+                path_info,
+            )
         })
     }
 

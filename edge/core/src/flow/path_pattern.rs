@@ -116,7 +116,9 @@ impl PathPattern {
     ) -> bool {
         if self.regexes.is_empty() {
             let mut values = Vec::new();
-            let is_accepted = self.walk(path_info, self.ignores_case, |name, value| values.push((name, value)));
+            let is_accepted = self.walk(path_info, self.ignores_case, |name, value| {
+                values.push((name, value))
+            });
             if is_accepted {
                 values
                     .into_iter()
@@ -184,11 +186,7 @@ impl PathPattern {
             rest = match segment {
                 Segment::Literal(text) => match tail.split_at_checked(text.len()) {
                     Some((start, rest)) if start == &**text => rest,
-                    Some((start, rest))
-                        if ignores_case && start.eq_ignore_ascii_case(text) =>
-                    {
-                        rest
-                    }
+                    Some((start, rest)) if ignores_case && start.eq_ignore_ascii_case(text) => rest,
                     _ => return false,
                 },
                 Segment::Parameter(name) => {

@@ -267,3 +267,44 @@ fn a_trusted_proxy_may_spell_a_certificate_header_with_underscores() {
         }
     }
 }
+
+#[test]
+fn a_claim_that_is_skipped_or_appended_leaves_no_value_of_the_client() {
+    let upstream = Upstream::echo("a");
+    let user = json!([{"name": "user", "value": "{#context.attributes['user'] ?: 'nobody'}", "appendToExistingArray": true}]);
+    let header = json!([{"name": "user", "value": user[0]["value"]}]);
+    let never = "{#request.method == 'PUT'}";
+    for (policy, configuration, forged) in [
+        (
+            "transform-headers",
+            json!({"addHeaders": header}),
+            ": forged",
+        ),
+        (
+            "transform-headers",
+            json!({"appendHeaders": header}),
+            ": forged",
+        ),
+        (
+            "transform-queryparams",
+            json!({"addQueryParameters": user}),
+            "=forged",
+        ),
+    ] {
+        let plain = step(policy, &configuration);
+        let mut skipped = plain.clone();
+        skipped["condition"] = json!(never);
+        for flow in [
+            json!({"request": [plain]}),
+            json!({"request": [skipped]}),
+            json!({"selectors": [{"type": "condition", "condition": never}], "request": [plain]}),
+        ] {
+            let mut definition = api("api", "/", &[&upstream.url()]);
+            definition["flows"] = json!([flow]);
+            let edge = Edge::serving(vec![definition]);
+            let seen = get(edge.address, "/?user=forged", &[("User", "forged")]);
+            assert_eq!(seen.status, 200, "{flow}");
+            assert!(!seen.body.contains(forged), "{flow}: {seen:?}");
+        }
+    }
+}

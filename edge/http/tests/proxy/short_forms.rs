@@ -285,7 +285,7 @@ fn a_condition_that_denies_holds_for_every_spelling_of_the_target() {
         ),
         (
             "#request.pathInfo.startsWith('/admin')",
-            &["/;a/admin", "//admin", "/%2Fadmin"],
+            &["/;a/admin", "//admin", "/%2Fadmin", "/Admin", "//ADMINS"],
             "/a;admin",
         ),
         (
@@ -293,6 +293,7 @@ fn a_condition_that_denies_holds_for_every_spelling_of_the_target() {
             &["/caf%C3%A9", "/caf%c3%a9;v=1"],
             "/caf%C3%A9s",
         ),
+        ("#request.pathInfo != '/Public'", &["/public"], "/Public"),
         ("#request.pathInfos[1] == 'a:b'", &["/a%3Ab"], "/a%3Ac"),
         // The author has decoded it, so the edge must not.
         (

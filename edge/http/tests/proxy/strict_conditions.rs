@@ -191,7 +191,10 @@ fn in_safe_mode_no_missing_or_malformed_value_skips_a_guard() {
 #[test]
 fn in_safe_mode_a_missing_value_selects_no_plan() {
     let upstream = Upstream::echo("a");
-    for rule in [NOT_ADMIN, "{#request.headers.getFirst('X-Role') != 'admin'}"] {
+    for rule in [
+        NOT_ADMIN,
+        "{#request.headers.getFirst('X-Role') != 'admin'}",
+    ] {
         let mut plan = keyless_plan();
         plan["selectionRule"] = json!(rule);
         plan["onExpressionError"] = json!("fail");

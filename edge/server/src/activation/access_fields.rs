@@ -51,6 +51,8 @@ pub(super) struct PlanRules {
     selection_rule: Option<Value>,
     #[serde(deserialize_with = "present")]
     on_expression_error: Option<Value>,
+    #[serde(deserialize_with = "present")]
+    condition_mode: Option<Value>,
 }
 
 impl PlanRules {

@@ -58,7 +58,7 @@ impl Config {
             .map(|tag| tag.trim().to_owned())
             .filter(|tag| !tag.is_empty())
             .collect();
-        TagSelector::parse(&tags)?;
+        let selector = TagSelector::parse_setting(&tags)?;
         log_format(raw)?;
         let listen = listen(raw)?;
         let forwarding = forwarding(raw)?;
@@ -76,6 +76,7 @@ impl Config {
                 edge_id: raw.edge_id.clone(),
                 region: raw.region.clone().unwrap_or_default(),
                 tags,
+                selector,
                 tenant: raw.tenant.clone(),
             },
             control: Control {

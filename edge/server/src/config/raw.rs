@@ -31,7 +31,7 @@ settings! {
         /// Region of this edge, whose nodes it prefers; the join token may override it.
         #[arg(long, env = "TIDEGATE_REGION")]
         region: String;
-        /// Sharding tags, comma-separated; `!tag` excludes.
+        /// Sharding tags, comma-separated; `!tag` excludes, and `*` includes everything. By default the edge gets only what has no tags.
         #[arg(long, env = "TIDEGATE_TAGS", allow_hyphen_values = true)]
         tags: String => [List];
         /// Join bundle from `tidegate token create --kind edge`: a file, or its content. Required until

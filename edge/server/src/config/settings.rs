@@ -128,7 +128,10 @@ pub(crate) struct Identity {
     pub(crate) edge_id: Option<String>,
     /// Empty unless the token fixes it.
     pub(crate) region: String,
+    /// As written.
     pub(crate) tags: Vec<String>,
+    /// What `tags` mean.
+    pub(crate) selector: tidegate_model::TagSelector,
     pub(crate) tenant: Option<String>,
 }
 

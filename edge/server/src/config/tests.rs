@@ -76,7 +76,10 @@ fn every_secret_provider_needs_access_rules() {
     check(serde_json::json!([{"allow": []}, {"allow": [{"paths": ["/"]}]}])).unwrap();
     let error = check(serde_json::json!([{"allow": []}, {"environments": ["test"]}]));
     let message = error.unwrap_err().to_string();
-    assert!(message.starts_with("secret-providers[1].allow"), "{message}");
+    assert!(
+        message.starts_with("secret-providers[1].allow"),
+        "{message}"
+    );
     assert!(message.contains(r#"[{paths = ["/"]}]"#), "{message}");
 }
 

@@ -63,7 +63,11 @@ pub fn view_id(environment: &str, selector: &TagSelector) -> String {
 ///
 /// An edge does not know the feature level, below which it gets everything in place of what has no tags. Once it holds the
 /// limited view, a relay cannot take it back to the other one.
-pub(crate) fn relayed_views(environment: &str, tags: TagSelector, held: Option<&str>) -> Vec<String> {
+pub(crate) fn relayed_views(
+    environment: &str,
+    tags: TagSelector,
+    held: Option<&str>,
+) -> Vec<String> {
     let own = view_id(environment, &tags);
     if !tags.is_untagged_only() || held == Some(own.as_str()) {
         return vec![own];

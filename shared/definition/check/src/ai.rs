@@ -5,14 +5,13 @@ use std::collections::BTreeSet;
 use tidegate_llm::operator_wildcard;
 use tidegate_model::{
     Notice, NoticeCode,
-    api::{Api, ApiKind, SecurityKind},
+    api::{Api, ApiKind},
 };
 
 use crate::lint::Lint;
 
 pub(crate) fn check(lint: &mut Lint<'_>) {
     let (api, notices) = (lint.api, &mut lint.notices);
-    check_ids(api, notices);
     check_shared_ids(api, notices);
     check_allowed_models(api, notices);
     for (group_index, group) in api
@@ -41,35 +40,6 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
             }
         }
     }
-}
-
-fn check_ids(api: &Api, notices: &mut Vec<Notice>) {
-    let (stored, is_balanced) = match api.kind {
-        ApiKind::LlmProxy if !api.llm_entrypoint().signs_ids => {
-            let (endpoints, mut seen) = (api.llm_endpoints(), BTreeSet::new());
-            let mut models = endpoints.iter().flat_map(|(_, llm)| llm.models.keys());
-            let is_shared = models.any(|name| !seen.insert(name.clone()));
-            ("stored response", is_shared)
-        }
-        ApiKind::McpProxy if matches!(api.mcp(), Some(Ok(mcp)) if !mcp.signs_ids) => {
-            let endpoints = api
-                .endpoint_groups
-                .iter()
-                .flat_map(|group| &group.endpoints);
-            ("task", endpoints.count() > 1)
-        }
-        _ => return,
-    };
-    let mut securities = api.plans.iter().filter_map(|plan| plan.security.as_ref());
-    let risk = if securities.any(|security| security.kind != SecurityKind::KeyLess) {
-        format!("a caller who learns the ID of another's {stored} can use it")
-    } else if is_balanced {
-        format!("the ID of a {stored} can reach an endpoint that does not know it")
-    } else {
-        return;
-    };
-    let message = format!("set `signIds` in the entrypoint: without it, {risk}");
-    notices.push(Notice::new(NoticeCode::UnsignedIds, "listeners", message));
 }
 
 fn check_shared_ids(api: &Api, notices: &mut Vec<Notice>) {

@@ -85,7 +85,10 @@ fn a_selector_that_misses_its_requests_blocks_a_guard() {
         (json!({"path": "/", "methods": ["DELET"]}), true),
         (json!({"path": "orders/admin"}), false),
         (json!({"path": "/admin/*"}), false),
-        (json!({"path": "/admin/.*", "pathOperator": "equals"}), false),
+        (
+            json!({"path": "/admin/.*", "pathOperator": "equals"}),
+            false,
+        ),
     ] {
         selector["type"] = json!("http");
         let (blockers, _) = verdict(&json!({"selectors": [selector], "request": [guard()]}));
@@ -120,7 +123,10 @@ fn an_ignored_restriction_blocks_an_api_a_group_and_the_organisation() {
         let group = json!({"name": "g", "apiType": "proxy", "phase": "request", "steps": steps});
         for (kind, document) in [
             (AssetKind::SharedPolicyGroup, group),
-            (AssetKind::Organization, json!({"name": "o", "flows": [flow]})),
+            (
+                AssetKind::Organization,
+                json!({"name": "o", "flows": [flow]}),
+            ),
         ] {
             let asset = Asset::from_canonical(kind, &document).unwrap();
             let blockers = undeployable_asset(&document, &asset);

@@ -22,6 +22,9 @@ pub mod edition;
 mod expressions;
 mod gravitee_terms;
 #[cfg(test)]
+mod guard_tests;
+mod guards;
+#[cfg(test)]
 mod ineffective_tests;
 mod inheritance;
 mod json_schema;
@@ -48,6 +51,7 @@ mod stores;
 mod supported;
 #[cfg(test)]
 mod tests;
+mod tokens;
 mod topic_routes;
 mod unmatched;
 mod unresolved;

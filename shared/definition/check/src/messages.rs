@@ -9,8 +9,7 @@ use tidegate_model::{
     Notice, NoticeCode, Violation,
     api::{
         Api, ApiKind, Endpoint, Entrypoint, HTTP_GET, HTTP_POST, KAFKA, Listener, MOCK,
-        MessageEndpoint, MessageEntrypoint, RABBITMQ, SSE,
-        TextField, WEBHOOK, incompatible_qos,
+        MessageEndpoint, MessageEntrypoint, RABBITMQ, SSE, TextField, WEBHOOK, incompatible_qos,
     },
 };
 

@@ -45,7 +45,9 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     check_discovery_providers(api, &mut reasons);
     reasons.extend(unresolved(document));
     reasons.extend(open_access::undeployable(api));
+    reasons.extend(crate::tokens::undeployable(api));
     reasons.extend(origins::undeployable(api));
+    reasons.extend(crate::inheritance::undeployable(document));
     reasons.extend(shell_variables::undeployable(Kind::Api, document));
     reasons.extend(unprintable_names(document));
     reasons.extend(crate::dynamic_values::property_violations(api));

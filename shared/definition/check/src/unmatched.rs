@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 use tidegate_model::{
-    Api, Notice, NoticeCode, NoticeSeverity, api::Listener, field_path, lenient::Lenient as _, nearest,
-    outline::Part, validate::is_template,
+    Api, Notice, NoticeCode, NoticeSeverity, api::Listener, field_path, lenient::Lenient as _,
+    nearest, outline::Part, validate::is_template,
 };
 
 use crate::{limits::VIOLATIONS_MAX, lint::Lint};
@@ -55,7 +55,11 @@ fn misspelt_method(written: &str, path: &str) -> Option<Notice> {
         other => format!("Write `{}`.", nearest(other, METHODS)?),
     };
     let message = format!("{method:?} is not a known HTTP method");
-    Some(Notice::new(NoticeCode::NoEffect, path, message).with_remedy(remedy).with_severity(NoticeSeverity::BlockerInGuard))
+    Some(
+        Notice::new(NoticeCode::NoEffect, path, message)
+            .with_remedy(remedy)
+            .with_severity(NoticeSeverity::BlockerInGuard),
+    )
 }
 
 fn check_paths(api: &Api, notices: &mut Vec<Notice>) {

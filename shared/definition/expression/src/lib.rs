@@ -30,10 +30,10 @@ pub use json_path::JsonPath;
 pub use methods::DatePattern;
 pub use program::SecretUse;
 pub use requirements::{EvalCost, Requirements};
-pub use scope::{Key, Lookup, ParsedBody, SECRETS, Scope, Segment, TimeAndRandom};
+pub use scope::{Key, Lookup, MissingValues, ParsedBody, SECRETS, Scope, Segment, TimeAndRandom};
+pub use template::Comparison;
 pub use template::{
     Condition, ConditionEffect, EntryReads, Escaping, EvaluatedPart, Piece, TargetUse, Template,
-    UnguardedValues,
 };
 pub use tidegate_xpath::TreeCache;
 pub use value::{Object, Text, Value, ValueMap, parse_document, parse_json, parse_xml};

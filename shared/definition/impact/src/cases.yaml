@@ -174,6 +174,11 @@ masking is removed:
   after: {type: native}
   findings:
     - breaking, the kafka-data-masking step no longer runs.
+subscribers get other consumer groups:
+  before: {type: message, listeners: [{type: http, entrypoints: [{type: sse}]}]}
+  after: {type: message, listeners: [{type: http, entrypoints: [{type: sse, separateCallers: true}]}]}
+  findings:
+    - breaking, users and keyless streams of sse lose their positions, unless `separateCallers` stays false.
 entrypoints go:
   before: {type: message, listeners: [{type: http, entrypoints: [{type: sse}, {type: websocket}]}]}
   after: {type: message, listeners: [{type: http, entrypoints: [{type: websocket, configuration: {publisher: {enabled: false}}}]}]}
@@ -332,6 +337,11 @@ an error in a condition starts to fail requests:
   after: {flows: [{request: [{policy: transform-headers, condition: *header, onExpressionError: fail}]}]}
   findings:
     - breaking, the transform-headers step fails requests for which its condition cannot be evaluated.
+a condition gets the safe mode:
+  before: {flows: [{request: [{policy: transform-headers, condition: *header}]}]}
+  after: {flows: [{request: [{policy: transform-headers, condition: *header, conditionMode: safe}]}]}
+  findings:
+    - a test of a missing value becomes false, so a step or a plan may apply to other requests.
 a condition that needs no optional value becomes strict:
   before: {flows: [{request: [&lenient {policy: transform-headers, condition: *isGet}]}]}
   after: {flows: [{request: [{policy: transform-headers, condition: *isGet, onExpressionError: fail}]}]}

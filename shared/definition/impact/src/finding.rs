@@ -54,7 +54,7 @@ pub enum FindingKind {
     LimitTightens,
     /// Something that the API uses would be missing.
     DependencyBreaks,
-    /// Kafka clients would reach another cluster.
+    /// Clients would reach another Kafka cluster or other consumer groups.
     ClusterChanges,
     /// Records would be stored with a new key. It is breaking if the running version could not read them.
     EncryptionStarts,
@@ -66,7 +66,9 @@ impl FindingKind {
     /// Returns whether the finding with this stable name lets in requests that are rejected now.
     #[must_use]
     pub fn opens_access(code: &str) -> bool {
-        [Self::AccessOpens, Self::ProtectionRemoved].map(Self::as_str).contains(&code)
+        [Self::AccessOpens, Self::ProtectionRemoved]
+            .map(Self::as_str)
+            .contains(&code)
     }
 
     /// Returns its stable name.

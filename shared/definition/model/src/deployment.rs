@@ -35,6 +35,7 @@ const DEPLOYED_PLAN_FIELDS: &[&str] = &[
     "exceptPaths",
     "selectionRule",
     "onExpressionError",
+    "conditionMode",
     "tags",
     "tagMatch",
     "flows",

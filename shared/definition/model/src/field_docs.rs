@@ -1,4 +1,4 @@
-//! Describes fields for both editions, as `tidegate schema`, `tidegate explain` and the reference show them.
+//! Describes the fields of `tidegate/v2`, as `tidegate schema`, `tidegate explain` and the reference show them.
 
 use serde_json::Value;
 
@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// Returns the fields of an object, or of the objects in a list or map, followed by those that `tidegate/v2` adds. Each has its
-/// documentation, which says what differs in that edition.
+/// documentation, which also names another default of Gravitee's formats.
 #[must_use]
 pub fn documented_fields(shape: Shape) -> Vec<(Field, String)> {
     let object = match shape {
@@ -19,56 +19,54 @@ pub fn documented_fields(shape: Shape) -> Vec<(Field, String)> {
     let common = object.fields.iter().map(|field| {
         let mut sentences = vec![field.documentation()];
         if is_inferred(object.name, field.name) {
-            sentences.push(
-                "In `tidegate/v2` it can be left out where the other fields imply it.".to_owned(),
-            );
+            sentences.push("It can be left out where the other fields imply it.".to_owned());
         }
         if matches!(field.shape, Shape::Object(inner) if accepts_type_alone(inner.name)) {
-            sentences.push("In `tidegate/v2` it can be just the value of its `type`.".to_owned());
+            sentences.push("It can be just the value of its `type`.".to_owned());
         }
-        let describe = if field.has_safe_default {
-            describe_safe_default
-        } else {
-            describe_v2_default
-        };
-        sentences.extend(describe(&field.v2_default.to_json(), field.v2_when));
+        if !field.v2_default.to_json().is_null() {
+            let plain = field.default.to_json();
+            sentences.extend(describe_default(
+                field.v2_when,
+                &plain,
+                field.has_safe_default,
+            ));
+        }
         (*field, sentences.join(" "))
     });
     let added = added_fields(object.name).iter().map(|field| {
         (
             *field,
-            format!(
-                "{} Only `tidegate/v2` has this field.",
-                field.documentation()
-            ),
+            format!("{} This is a short form.", field.documentation()),
         )
     });
     common.chain(added).collect()
 }
 
-/// Returns the sentences that state a default of `tidegate/v2` and its conditions; `None` if the default is null.
+/// Returns the sentences that say where the default of `tidegate/v2` does not apply, and that `plain` applies there. Gravitee's
+/// formats have that default only if it `is_safe`. Returns `None` if it applies everywhere.
 #[must_use]
-pub fn describe_v2_default(default: &Value, conditions: &[Applies<'_>]) -> Option<String> {
-    describe_default("`tidegate/v2`", default, conditions)
-}
-
-/// As [`describe_v2_default`], for a safe default.
-#[must_use]
-pub fn describe_safe_default(default: &Value, conditions: &[Applies<'_>]) -> Option<String> {
-    describe_default("every format", default, conditions)
-}
-
-fn describe_default(formats: &str, default: &Value, conditions: &[Applies<'_>]) -> Option<String> {
-    let value = match default {
-        Value::Null => return None,
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
+pub fn describe_default(
+    conditions: &[Applies<'_>],
+    plain: &Value,
+    is_safe: bool,
+) -> Option<String> {
+    let fallback = match plain {
+        Value::Null => "the field stays unset".to_owned(),
+        Value::String(text) => format!("the default is `{text}`"),
+        other => format!("the default is `{other}`"),
     };
-    let statement = format!("In {formats} the default is `{value}`.");
+    if conditions.is_empty() {
+        return (!is_safe).then(|| format!("In Gravitee's formats {fallback}."));
+    }
     let predicates: Vec<_> = conditions.iter().map(|rule| rule.predicate()).collect();
-    Some(if predicates.is_empty() {
-        statement
+    let formats = if is_safe {
+        ""
     } else {
-        format!("{statement} That default {}.", predicates.join(", and "))
-    })
+        " and in Gravitee's formats,"
+    };
+    Some(format!(
+        "The default {}. Where it does not apply,{formats} {fallback}.",
+        predicates.join(", and ")
+    ))
 }

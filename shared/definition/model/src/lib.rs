@@ -65,6 +65,7 @@ pub mod webhook;
 
 pub use api::Api;
 pub use asset::{Asset, AssetKind};
+pub use codes::NoticeSeverity;
 pub use codes::{ErrorCode, FindingCode, NoticeCode};
 pub use config_snapshot::{
     ApiObject, ConfigSnapshot, DictionaryObject, KeyObject, Messaging, ObjectKind,

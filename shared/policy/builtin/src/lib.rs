@@ -34,7 +34,9 @@ pub use access::bearer::{bearer_in_header, bearer_token};
 pub use access::llm_acl::{ModelLists, allowed_models};
 pub use access::mcp_acl::listed_tools;
 pub use applies::{describe_applies, has_effect};
-pub use compile::{StepLocation, StepWrapper, compile_steps, compile_wrapped_steps, denies_access};
+pub use compile::{
+    Safeguard, StepLocation, StepWrapper, compile_steps, compile_wrapped_steps, denies_access,
+};
 pub use configuration::normalized;
 pub use limits::stated_budgets::{StatedBudget, stated_budgets};
 pub use registry::{
@@ -52,3 +54,4 @@ pub use validate::{
     listener_paths, phases, resource_types, selector_with_listener_path, undeployable,
     undeployable_asset, validate_api, validate_asset,
 };
+pub use validate::{UnstatedCounter, unstated_counters};

@@ -93,12 +93,4 @@ pub struct StepReport {
 pub struct BudgetInfo {
     /// What it counts.
     pub unit: BudgetUnit,
-    /// Its limit, unless that is computed.
-    pub limit: Option<u64>,
-    /// The most calls of tools that the provider may run for one request.
-    pub server_tool_calls: Option<u32>,
-    /// Whether all edges share its counter, and reject what they cannot count.
-    pub is_strict: bool,
-    /// Whether a new subscription or application gets a new counter.
-    pub is_renewable: bool,
 }

@@ -5,7 +5,7 @@ use std::{fmt, future::Future, io, sync::Arc};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use tidegate_expression::Requirements;
+use tidegate_expression::{Condition, Requirements};
 
 use crate::{
     check::{Check, Placement, StepReport},
@@ -159,6 +159,17 @@ pub enum CompiledPolicy {
     Kafka(Arc<dyn KafkaPolicy>),
 }
 
+impl CompiledPolicy {
+    /// See [`InlinePolicy::on_skipped`].
+    pub fn on_skipped(&self, phase: Phase, condition: &Condition, exchange: &mut Exchange) {
+        match self {
+            Self::Inline(policy) => policy.on_skipped(phase, condition, exchange),
+            Self::Async(policy) => policy.on_skipped(phase, condition, exchange),
+            Self::Kafka(_) => {}
+        }
+    }
+}
+
 impl fmt::Debug for CompiledPolicy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -171,6 +182,9 @@ impl fmt::Debug for CompiledPolicy {
 
 /// A policy that never waits.
 pub trait InlinePolicy: Send + Sync {
+    /// Runs in place of the step if `condition`, which is that of the step, its group or its flow, does not hold.
+    fn on_skipped(&self, _phase: Phase, _condition: &Condition, _exchange: &mut Exchange) {}
+
     /// Returns whether the heads show that the step has no use for the body of `phase`. It then runs without that body, if
     /// that is a stream or long.
     fn ignores_body(&self, _phase: Phase, _exchange: &Exchange) -> bool {
@@ -195,6 +209,9 @@ pub trait InlinePolicy: Send + Sync {
 
 /// A policy that may wait.
 pub trait AsyncPolicy: Send + Sync {
+    /// See [`InlinePolicy::on_skipped`].
+    fn on_skipped(&self, _phase: Phase, _condition: &Condition, _exchange: &mut Exchange) {}
+
     /// Returns whether the step encrypts or decrypts. It then runs next to the broker, so that all others see plaintext.
     fn is_encryption(&self) -> bool {
         false

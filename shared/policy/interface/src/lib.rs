@@ -52,9 +52,9 @@ pub use exchange::{
     AiCall, Attributes, BodyLimit, BudgetDenial, BudgetUnit, Content, ErrorInfo, Exchange,
     ExchangeRequest, ExchangeResponse, FailedConditions, FieldKind, FieldLine, Headers, Invoker,
     LlmCall, McpCall, MockResponse, PathParameter, Principal, Query, QueryParameter,
-    ReplacedMessage, RequestPath, RequestSigner, Responder, SentHead, TlsInfo, TokenBudget, TrailerRules,
-    alternative_interpretations, are_lookalike_names, cookies, escape_query, header_text,
-    is_proxy_assertion, is_unusual_name,
+    ReplacedMessage, RequestPath, RequestSigner, Responder, SentHead, TlsInfo, TokenBudget,
+    TrailerRules, alternative_interpretations, are_lookalike_names, cookies, escape_query,
+    header_text, is_proxy_assertion, is_unusual_name,
 };
 pub use future::BoxFuture;
 pub use geolocation::{Geolocator, Location};

@@ -5,7 +5,10 @@ use crate::users::caller::{Caller, api, start};
 fn with_secret(secret: &str) -> String {
     let header = format!("{{name: Authorization, value: {secret}}}");
     let step = format!("{{policy: transform-headers, configuration: {{addHeaders: [{header}]}}}}");
-    api("pay", &format!("  flows: [{{name: all, request: [{step}]}}]\n"))
+    api(
+        "pay",
+        &format!("  flows: [{{name: all, request: [{step}]}}]\n"),
+    )
 }
 
 #[test]
@@ -25,9 +28,16 @@ fn only_an_editor_reads_a_secret() -> anyhow::Result<()> {
         (&admin, format!("diff -f {guess} --format markdown")),
     ] {
         let printed = caller.ok(&line)?;
-        assert!(printed.contains("hidden secret") && !printed.contains("hush"), "{line}: {printed}");
+        assert!(
+            printed.contains("hidden secret") && !printed.contains("hush"),
+            "{line}: {printed}"
+        );
     }
-    assert!(!viewer.ok(&format!("diff -f {guess}"))?.contains("hidden secret"));
+    assert!(
+        !viewer
+            .ok(&format!("diff -f {guess}"))?
+            .contains("hidden secret")
+    );
     admin.fails(&admin.apply_line(&viewer.ok("export pay")?)?, "the mask")
 }
 

@@ -21,6 +21,7 @@ import { typeOf } from "./listeners";
 import { Publication } from "./Publication";
 import { DesignSection, Settings } from "./Settings";
 import { NO_HELP, settingsOf } from "./setting";
+import { TagMatchField } from "./TagMatchField";
 
 const ofApi = settingsOf("api");
 const IDENTITY = [ofApi("name", "Name", { ...NO_HELP, required: true }), ofApi("apiVersion", "Version", NO_HELP)];
@@ -53,6 +54,7 @@ export function Component(): ReactNode {
         <Settings path={[]} settings={IDENTITY} />
         <TextField path={["description"]} label="Description" isMultiline />
         <Settings path={[]} settings={[tags, LABELS]} />
+        <TagMatchField path={[]} />
         <CategoriesField />
       </DesignSection>
       <Publication />

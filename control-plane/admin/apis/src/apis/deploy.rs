@@ -13,7 +13,7 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::DeployApiRequest;
 use tidegate_state::{
-    ApiRecord, EnvironmentId, ResourceKind, RolloutSubject, StateReader,
+    ApiRecord, EnvironmentId, ResourceKind, RolloutSubject, StateReader, TagSet,
     op::{Deploy, SetApiState},
 };
 use tidegate_telemetry::clock::now_ms;
@@ -67,7 +67,9 @@ pub(super) fn deploy_draft(
             &deploy.object,
         )?;
     }
-    write.ops.extend(deployments::stage(state, deploy, strategy)?);
+    write
+        .ops
+        .extend(deployments::stage(state, deploy, strategy)?);
     Ok(write)
 }
 
@@ -234,12 +236,20 @@ pub(super) fn deployment_of(
         is_candidate: false,
         object: object_bytes(&object)?,
         tags: api.tags.iter().cloned().collect(),
-        plan_tags: api
-            .plans
-            .iter()
-            .map(|plan| plan.tags.iter().cloned().collect::<Vec<_>>().into())
-            .collect(),
+        plan_tags: plan_tags(&api),
     }))
+}
+
+/// Returns what selects the edges of each plan. An edge needs a plan, so the plans also carry what the API requires.
+fn plan_tags(api: &Api) -> Vec<TagSet> {
+    let plans = api.plans.iter().map(|plan| {
+        let required = api.tags.required().union(plan.tags.required());
+        TagSet {
+            tags: plan.tags.iter().cloned().collect(),
+            required: required.cloned().collect(),
+        }
+    });
+    plans.collect()
 }
 
 /// Returns what keeps edges from running a definition, except what the `restored` or an exempting definition has too.

@@ -13,7 +13,9 @@ use tidegate_model::{
 };
 use tidegate_state::{ApiRecord, EnvironmentId, PlanId, Resource, StateReader};
 
-use super::{closed_plans::ClosedPlans, deploy::groups, draft, plan_closure::PlanClosure, safe_defaults};
+use super::{
+    closed_plans::ClosedPlans, deploy::groups, draft, plan_closure::PlanClosure, safe_defaults,
+};
 
 /// Prepares moving `plan` (ID or name) to status `next`. The response data is the plan ID.
 pub(super) fn advance(

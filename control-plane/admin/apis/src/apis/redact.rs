@@ -19,6 +19,7 @@ const INTERFACE_FIELDS: &[&str] = &[
     "definitionVersion",
     "type",
     "tags",
+    "tagMatch",
     "deprecation",
     "listeners",
     "plans",
@@ -34,6 +35,7 @@ const PLAN_FIELDS: &[&str] = &[
     "validation",
     "order",
     "tags",
+    "tagMatch",
     "security",
 ];
 
@@ -75,7 +77,9 @@ fn retain_interface(document: &mut Value) {
             retain(security, |field| field == "type");
         }
     }
-    for entrypoint in items(document, "listeners").flat_map(|listener| items(listener, "entrypoints")) {
+    for entrypoint in
+        items(document, "listeners").flat_map(|listener| items(listener, "entrypoints"))
+    {
         retain(entrypoint, |field| field == "type" || field == "qos");
     }
 }

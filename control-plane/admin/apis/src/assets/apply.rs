@@ -5,7 +5,7 @@ use tidegate_control_admin_core::{
     AdminError,
     asset_kinds::stored_kind,
     document_text::to_bytes,
-    mint,
+    masks, mint,
     resource::{
         Applied, Declarative, DeployOutcome, Deployment, Header, Prepared, Request, by_id_or_name,
         check_name_is_free,
@@ -70,8 +70,13 @@ impl Declarative for Assets {
             let preserved = running.preserved(&canonical, &document.defaulted);
             canonical = preserved.unwrap_or(canonical);
         }
-        let asset = validate(self.0, &canonical, stored)?;
         let mut notices = document.notices.clone();
+        notices.extend(request.sealed_values.apply_to_plain_text(
+            self.0.kind(),
+            &mut canonical,
+            before,
+        ));
+        let asset = validate(self.0, &canonical, stored)?;
         notices.extend(tidegate_check::check_asset(&canonical, &asset).1);
         Ok(Prepared {
             record: record_of(&asset, &canonical)?,
@@ -161,6 +166,7 @@ fn validate(
 ) -> Result<Asset, AdminError> {
     let asset = Asset::from_canonical(kind, canonical).map_err(AdminError::Invalid)?;
     let (mut violations, _) = tidegate_check::check_asset(canonical, &asset);
+    violations.extend(masks::violations(canonical));
     violations.extend(tidegate_check::dictionary_violation(&asset));
     if let (Asset::SharedPolicyGroup(group), Some(stored)) = (&asset, stored) {
         let before = parse_definition(kind, &document_of(stored)?)?;

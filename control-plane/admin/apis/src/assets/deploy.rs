@@ -19,7 +19,9 @@ use tidegate_model::{
 };
 use tidegate_proto::admin::v1::DeployAssetRequest;
 use tidegate_state::{
-    AssetRecord, EnvironmentId, Op, Resource, RolloutSubject, StateReader, op::{DeployAsset, PutAsset}, query,
+    AssetRecord, EnvironmentId, Op, Resource, RolloutSubject, StateReader,
+    op::{DeployAsset, PutAsset},
+    query,
 };
 
 use super::{

@@ -31,7 +31,10 @@ pub use self::{
     groups::{Groups, NewGroup},
     kind::Assets,
     objects::Objects,
-    review::{definitions_with_old_defaults, steps_to_review, undeployable_definitions, unsafe_definitions},
+    review::{
+        definitions_with_old_defaults, steps_to_review, undeployable_definitions,
+        unsafe_definitions,
+    },
     rights::AssetRules,
     service::AssetService,
     shared_steps::SharedSteps,

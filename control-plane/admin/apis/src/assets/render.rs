@@ -14,7 +14,12 @@ use tidegate_model::{AssetKind, access::Permission};
 use tidegate_proto::admin::v1::{Asset, Deployment, Feed};
 use tidegate_state::{AssetRecord, EnvironmentId, Resource, StateReader, key::Index, query};
 
-use super::{deploy, kind::Assets, rights::may_edit, stored::{document_of, object}};
+use super::{
+    deploy,
+    kind::Assets,
+    rights::may_edit,
+    stored::{document_of, object},
+};
 use crate::deployments;
 
 /// Maximum number of dependent APIs listed.

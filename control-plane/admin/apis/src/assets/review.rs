@@ -2,7 +2,9 @@
 //! those that `doctor` has advice for.
 
 use serde_json::Value;
-use tidegate_check::{SharedFlows, check_expanded, edition::missing_safe_defaults, undeployable, undeployable_asset};
+use tidegate_check::{
+    SharedFlows, check_expanded, edition::missing_safe_defaults, undeployable, undeployable_asset,
+};
 use tidegate_control_admin_core::AdminError;
 use tidegate_model::{
     Asset, AssetKind, FindingCode, Kind, Notice, NoticeCode, Violation, asset::ORGANIZATION_ID,

@@ -12,8 +12,8 @@ use tidegate_control_admin_core::{
 use tidegate_control_rights::{AccessError, Membership, Principal, Target};
 use tidegate_model::access::{Action, Permission};
 use tidegate_state::{
-    ApiId, AssetKind, AssetRecord, AssetSharing, Collection as _, EnvironmentId, Op, ReadError, StateReader,
-    key::Index, query,
+    ApiId, AssetKind, AssetRecord, AssetSharing, Collection as _, EnvironmentId, Op, ReadError,
+    StateReader, key::Index, query,
 };
 
 /// The rules of the three kinds of assets.

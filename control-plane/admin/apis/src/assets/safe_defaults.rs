@@ -25,9 +25,11 @@ impl Running {
         // A dictionary has no defaults, and its object can be large.
         let object = match kind {
             AssetKind::Dictionary => None,
-            AssetKind::SharedPolicyGroup | AssetKind::Organization => {
-                newest_object(state, environment, &RolloutSubject::new(stored_kind(kind), id))?
-            }
+            AssetKind::SharedPolicyGroup | AssetKind::Organization => newest_object(
+                state,
+                environment,
+                &RolloutSubject::new(stored_kind(kind), id),
+            )?,
         };
         let definition = object.map(|object| DeployedObject::of(&object).definition.clone());
         Ok(Self { kind, definition })

@@ -197,9 +197,11 @@ impl asset_service_server::AssetService for AssetService {
             Assets(kind_of(body.kind())?),
             &body.asset,
         )?;
-        let read = self.store.read_as(&call, move |state, principal, _revision| {
-            export(state, principal, &asset_ref, &body)
-        });
+        let read = self
+            .store
+            .read_as(&call, move |state, principal, _revision| {
+                export(state, principal, &asset_ref, &body)
+            });
         Ok(Response::new(read.await?))
     }
 

@@ -78,7 +78,8 @@ pub fn only_changes_access(kind: Kind, running: &Value, next: &Value) -> bool {
     let completions: [fn(Kind, &mut Value); 2] = [spell_out_old_defaults, |kind, definition| {
         write_safe_defaults(kind, definition, SUPPORTED);
     }];
-    let remainder = |definition: &Value| without_access_rules(without_credentials(kind, definition));
+    let remainder =
+        |definition: &Value| without_access_rules(without_credentials(kind, definition));
     let completed = completions.map(|complete| {
         let (mut running, mut next) = (running.clone(), next.clone());
         complete(kind, &mut running);

@@ -62,7 +62,9 @@ impl CheckRule for ChangeImpact {
             Err(deferred @ AdminError::Deferred(_)) => return Err(deferred),
             // Findings that only inform must not prevent a write, least of all the one that repairs or stops an API.
             Err(error)
-                if write.prepared.impact.guarded.is_empty() && write.prepared.impact.kept_closed.is_empty() && !write.prepared.ops.is_empty() =>
+                if write.prepared.impact.guarded.is_empty()
+                    && write.prepared.impact.kept_closed.is_empty()
+                    && !write.prepared.ops.is_empty() =>
             {
                 tracing::warn!(?error, "cannot find the impact of a write");
                 unknown(&write.prepared.ops)
@@ -134,7 +136,9 @@ pub fn reject_breaking(findings: impl Iterator<Item = ImpactFinding>) -> Result<
 
 fn needs_consent(scope: &ImpactScope, causes: &[Cause], finding: &ImpactFinding) -> bool {
     let opens_access = FindingKind::opens_access(&finding.code);
-    let rejects = |cause| scope.guarded.contains(cause) || (opens_access && scope.kept_closed.contains(cause));
+    let rejects = |cause| {
+        scope.guarded.contains(cause) || (opens_access && scope.kept_closed.contains(cause))
+    };
     finding.breaking && causes.iter().any(rejects)
 }
 

@@ -3,11 +3,8 @@
 use std::sync::Arc;
 
 use tidegate_control_admin_core::{
-    AdminError, Call, PreparedWrite, Store, WriteCall,
-    asset_kinds::kind_of,
-    authorization, environment,
-    impact::Assessment,
-    lookup,
+    AdminError, Call, PreparedWrite, Store, WriteCall, asset_kinds::kind_of, authorization,
+    environment, impact::Assessment, lookup,
 };
 use tidegate_control_distribution::{
     edges::EdgeDirectory,

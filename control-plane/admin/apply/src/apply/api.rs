@@ -41,7 +41,13 @@ impl DesiredApi {
                 );
                 masked_diff(Kind::Api, &before, &after, "stored", source)
             }
-            (before, _) => masked_diff(Kind::Api, before.unwrap_or(&Value::Null), after, "stored", source),
+            (before, _) => masked_diff(
+                Kind::Api,
+                before.unwrap_or(&Value::Null),
+                after,
+                "stored",
+                source,
+            ),
         }
     }
 }
@@ -115,6 +121,7 @@ impl<'a> Batch<'a> {
             .transpose()?;
         self.check_mode(api, stored.as_ref(), before.as_ref())?;
         let (canonical, members) = self.take_members(api, before.as_ref())?;
+        let canonical = self.preserving_meaning(api, canonical, &id, &seed, before.as_ref())?;
         let (mut document, warnings) = match self.prepare(canonical, &id, &seed, before.as_ref())? {
             Ok(prepared) => prepared,
             Err(violations) => {
@@ -124,7 +131,8 @@ impl<'a> Batch<'a> {
         };
         let mut notices = [api.notices.as_slice(), &warnings, &members.notices].concat();
         notices.extend(self.take_contents(index, &mut document, before.as_ref())?);
-        notices.extend(unknown_groups(self.state, &document)?);
+        let unknown = unknown_groups(self.state, &document, before.as_ref(), &mut self.violations);
+        notices.extend(unknown?);
         let started = self.is_started(api, stored.as_ref());
         let same_state = stored
             .as_ref()

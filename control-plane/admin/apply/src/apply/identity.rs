@@ -25,7 +25,12 @@ use tidegate_model::{
 use tidegate_proto::admin::v1::ApplyMode;
 use tidegate_state::{ApiRecord, Resource, query};
 
-use super::{batch::Batch, members::{Import, Manifest}, promoted, properties, request::ParsedApply};
+use super::{
+    batch::Batch,
+    members::{Import, Manifest},
+    promoted, properties,
+    request::ParsedApply,
+};
 
 /// Maximum number of changes listed in a conflict.
 const CHANGES_MAX: usize = 20;
@@ -208,7 +213,9 @@ impl Batch<'_> {
                 original,
                 (&self.parsed.environment, copy.as_ref()),
             )?;
-        } else if replaced.is_none() && matches!(api.format, DocumentFormat::Native | DocumentFormat::Gko) {
+        } else if replaced.is_none()
+            && matches!(api.format, DocumentFormat::Native | DocumentFormat::Gko)
+        {
             let is_export = api.etag.is_some() || !self.parsed.if_match.is_empty();
             members.manifest = Some(Manifest::new(&api.canonical, is_export));
         }
@@ -253,7 +260,11 @@ impl Batch<'_> {
         if let Some(written) = written {
             let secrets = self.parsed.sealed_values();
             let hidden = secrets.apply(&mut document, &written, before);
-            notices.extend(hidden.or(secrets.apply_to_plain_text(Kind::Api, &mut document, before)));
+            notices.extend(hidden.or(secrets.apply_to_plain_text(
+                Kind::Api,
+                &mut document,
+                before,
+            )));
         }
         Ok(sealed.map(|warnings| {
             notices.extend(warnings);

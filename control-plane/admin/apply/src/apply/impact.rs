@@ -21,12 +21,12 @@ impl Batch<'_> {
             // What is pruned has no document.
             let document = parsed.documents.get(*index).map(|(_, document)| document);
             if result.outcome() != Outcome::Unchanged || result.deployment.is_some() {
-                if parsed.breaking.are_rejected_in_v2()
-                    && document.map_or(has_v2, is_v2)
-                {
+                if parsed.breaking.are_rejected_in_v2() && document.map_or(has_v2, is_v2) {
                     scope.guarded.insert(Cause::new(&result.kind, &result.id));
                 } else if parsed.breaking == BreakingChanges::RejectedInV2OrIfOpening {
-                    scope.kept_closed.insert(Cause::new(&result.kind, &result.id));
+                    scope
+                        .kept_closed
+                        .insert(Cause::new(&result.kind, &result.id));
                 }
                 continue;
             }

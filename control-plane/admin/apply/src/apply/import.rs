@@ -3,10 +3,7 @@
 use tidegate_check::edition::parse_for_level;
 use tidegate_control_admin_core::AdminError;
 use tidegate_import::{NoFiles, Options};
-use tidegate_model::{
-    Edition, OpenapiImport, Violation,
-    document::SourceDocument,
-};
+use tidegate_model::{Edition, OpenapiImport, Violation, document::SourceDocument};
 use tidegate_proto::admin::v1::{ApplyRequest, ImportOptions};
 
 /// Returns the options and the edition, if the request is an import.

@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use serde_json::Value;
 use tidegate_control_admin_apis::{assets, deployments::historic_document};
 use tidegate_control_admin_core::{
-    AdminError, asset_kinds::{asset_kind, stored_kind}, diff::masked_diff, lookup,
+    AdminError,
+    asset_kinds::{asset_kind, stored_kind},
+    diff::masked_diff,
+    lookup,
 };
 use tidegate_model::{Kind, deployed_part::deployed_part, document::SourceDocument};
 use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};

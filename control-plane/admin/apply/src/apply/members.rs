@@ -12,12 +12,14 @@ use tidegate_control_admin_core::{
     AdminError, PreparedWrite, definition::text, registry::Registry,
 };
 use tidegate_control_admin_users::{members, members::grantable_role};
-use tidegate_control_rights::{Declaration, GROUPS, Member, Membership, Principal, Target, User, decode};
+use tidegate_control_rights::{
+    Declaration, GROUPS, Member, Membership, Principal, Target, User, decode,
+};
 use tidegate_model::{
     Notice, NoticeCode,
     access::{
-        Action, MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, Permission, ROLES_MAX, Scope, USER, check_access_name,
-        default_api_role,
+        Action, MEMBER_NAME_BYTES_MAX, OWNER, PRIMARY_OWNER, Permission, ROLES_MAX, Scope, USER,
+        check_access_name, default_api_role,
     },
 };
 use tidegate_state::{Collection as _, EnvironmentId, StateReader, UserId};
@@ -270,7 +272,9 @@ impl Import {
         let mut removed = Vec::new();
         for held in Membership::all_in(state, api)? {
             let is_unlisted = match &held.member {
-                Member::User(name) => manifest.lists_users && !self.users.contains_key(name.as_str()),
+                Member::User(name) => {
+                    manifest.lists_users && !self.users.contains_key(name.as_str())
+                }
                 Member::Group(name) => manifest.lists_groups && !self.groups.contains_key(name),
             };
             // The exports of a caller who may not list members have no users.

@@ -182,7 +182,12 @@ impl Batch<'_> {
     ) -> Result<PreparedWrite, AdminError> {
         let record = &stored.value;
         let document = kind.document(record).cloned().unwrap_or_default();
-        self.record_deletion(kind.manifest_kind(), record.id(), record.name(), Some((kind.kind(), &document)))?;
+        self.record_deletion(
+            kind.manifest_kind(),
+            record.id(),
+            record.name(),
+            Some((kind.kind(), &document)),
+        )?;
         let mut write = PreparedWrite::default();
         resource::delete(state, &mut write, &self.parsed.environment, kind, stored)?;
         Ok(write)

@@ -55,8 +55,16 @@ pub(crate) struct Consent {
 pub(super) enum BreakingChanges {
     Allowed,
     RejectedInV2,
+    /// Like `RejectedInV2`, and no other format may open access.
+    RejectedInV2OrIfOpening,
     /// A step of a request that is judged as a whole.
     CheckedBefore,
+}
+
+impl BreakingChanges {
+    pub(super) fn are_rejected_in_v2(self) -> bool {
+        matches!(self, Self::RejectedInV2 | Self::RejectedInV2OrIfOpening)
+    }
 }
 
 /// How a diff differs from a dry run.
@@ -152,6 +160,8 @@ pub fn parse(
         diff: None,
         breaking: if request.allow_breaking {
             BreakingChanges::Allowed
+        } else if request.rejects_opening {
+            BreakingChanges::RejectedInV2OrIfOpening
         } else {
             BreakingChanges::RejectedInV2
         },
@@ -194,7 +204,9 @@ fn parse_files(
             .flatten();
         let content = rest.as_ref().map_or(&file.content[..], String::as_bytes);
         let parsed = match import {
-            Some((options, edition)) => import::documents(&name, &file.content, options, edition, level),
+            Some((options, edition)) => {
+                import::documents(&name, &file.content, options, edition, level)
+            }
             None if rest.as_deref() == Some("") => continue,
             None => parse_for_level(&name, content, level).map(|found| {
                 let found = found.into_iter().map(|(document, own)| {

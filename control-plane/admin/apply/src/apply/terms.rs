@@ -36,7 +36,8 @@ impl Batch<'_> {
             let document = parsed.documents.get(*index);
             if document.is_some_and(|(_, document)| document.edition() == Edition::V2) {
                 self.violations.extend(notices.into_iter().map(|notice| {
-                    let expected = "a published Markdown page of the API, stored or among these files";
+                    let expected =
+                        "a published Markdown page of the API, stored or among these files";
                     Violation::with_reason(notice.path, &notice.message, expected)
                 }));
             } else {

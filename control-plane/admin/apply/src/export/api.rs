@@ -3,11 +3,13 @@
 use serde_json::Value;
 use tidegate_check::edition::{ConvertedFile, Unconvertible};
 use tidegate_control_admin_apis::{apis, deployments::historic_document};
-use tidegate_control_admin_core::{AdminError, definition::text, document_text, etag, lookup};
+use tidegate_control_admin_core::{
+    AdminError, definition::text, document_text, etag, lookup, masks,
+};
 use tidegate_control_admin_portal::pages;
 use tidegate_control_rights::{Principal, Target};
 use tidegate_model::{
-    Api, ErrorCode, document,
+    Api, ErrorCode, Kind, document,
     document::{DocumentFormat, ExportInfo},
     openapi,
     page::STORED_MARK,
@@ -20,7 +22,7 @@ use tidegate_state::{EnvironmentId, StateReader};
 
 use super::{
     members,
-    parts::{ApiContents, excluded_fields},
+    parts::{ApiContents, OLD_DEFAULTS, excluded_fields},
 };
 
 pub(crate) fn export(
@@ -42,6 +44,10 @@ pub(crate) fn export(
             (historic_document(state, &deployment.document_hash)?, None)
         }
     };
+    let target = Target::api(environment, &record.id);
+    if !masks::sees_secrets(principal, &target)? {
+        masks::mask(Kind::Api, &mut canonical);
+    }
     let (spelling, extension) = match request.spelling() {
         proto::Spelling::Unspecified | proto::Spelling::Tidegate | proto::Spelling::TidegateV2 => {
             (DocumentFormat::Native, "yaml")
@@ -50,16 +56,9 @@ pub(crate) fn export(
         proto::Spelling::Gko => (DocumentFormat::Gko, "yaml"),
         proto::Spelling::Openapi => return openapi_export(&canonical),
     };
-    if spelling != DocumentFormat::Native {
-        tidegate_check::to_gravitee_terms(&mut canonical);
-    }
-    members::add_to_export(
-        state,
-        principal,
-        &Target::api(environment, &record.id),
-        spelling,
-        &mut canonical,
-    )?;
+    translate(&mut canonical, spelling, !excluded.contains(OLD_DEFAULTS));
+    document_text::require_same_edges(&canonical, spelling)?;
+    members::add_to_export(state, principal, &target, spelling, &mut canonical)?;
     if request.number == 0
         && !excluded.contains(STORED_MARK)
         && pages::may_read(principal, environment, &record.id)?
@@ -102,6 +101,16 @@ fn manifest_text(
     let converted = ConvertedFile::new(content.as_bytes(), Unconvertible::Keep)
         .map_err(|violation| AdminError::Invalid(vec![violation]))?;
     Ok(converted.commented())
+}
+
+/// Rewrites a stored document so that it means the same to the readers of a format.
+fn translate(canonical: &mut Value, format: DocumentFormat, keeps_old_defaults: bool) {
+    if keeps_old_defaults {
+        tidegate_check::edition::spell_out_old_defaults(Kind::Api, canonical);
+    }
+    if format != DocumentFormat::Native {
+        tidegate_check::to_gravitee_terms(canonical);
+    }
 }
 
 /// Exports the API as an OpenAPI document.

@@ -8,6 +8,7 @@ mod doctor_access;
 mod doctor_analytics;
 mod doctor_authority;
 mod doctor_certificates;
+mod doctor_defaults;
 mod doctor_discovery;
 mod doctor_edges;
 mod doctor_indexes;

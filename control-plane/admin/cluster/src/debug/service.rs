@@ -9,7 +9,9 @@ use tidegate_control_admin_core::{AdminError, Call, Store, audit_actions, enviro
 use tidegate_control_credentials::keys::SigningKeys;
 use tidegate_control_distribution::edges::{EdgeDirectory, QueryError};
 use tidegate_model::{
-    ErrorCode, Kind, Violation, audit_event::AuditEvent, kind::Verb,
+    ErrorCode, Kind, Violation,
+    audit_event::AuditEvent,
+    kind::Verb,
     tags::{ShardingTags, TagSelector},
 };
 use tidegate_proto::{

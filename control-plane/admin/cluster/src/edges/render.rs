@@ -1,6 +1,10 @@
 //! Converts edges to API messages, combining stream state with replicated state.
 
-use tidegate_control_admin_core::{AdminError, entitlement::{is_revoked, written_tags}, lookup};
+use tidegate_control_admin_core::{
+    AdminError,
+    entitlement::{is_revoked, written_tags},
+    lookup,
+};
 use tidegate_control_distribution::edges::{is_duplicate, listed_rejections};
 use tidegate_model::AssetKind;
 use tidegate_proto::{

@@ -71,9 +71,13 @@ pub fn apply<K: Declarative>(
         (Some(_), None) => Outcome::Updated,
     };
     let diff = match &prepared.canonical {
-        Some(after) if request.is_dry_run => {
-            masked_diff(kind.kind(), &before.unwrap_or_default(), after, "stored", header.name)
-        }
+        Some(after) if request.is_dry_run => masked_diff(
+            kind.kind(),
+            &before.unwrap_or_default(),
+            after,
+            "stored",
+            header.name,
+        ),
         _ => String::new(),
     };
     Ok(Applied {

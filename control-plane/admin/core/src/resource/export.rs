@@ -35,6 +35,9 @@ pub fn export<K: ResourceType>(
             ));
         }
     };
+    if let Some(canonical) = &canonical {
+        document_text::require_same_edges(canonical, spelling)?;
+    }
     let metadata = ExportInfo {
         etag,
         ..ExportInfo::default()

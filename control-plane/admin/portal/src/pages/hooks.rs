@@ -146,7 +146,10 @@ impl PlainHooks for Pages {
                 unknown_name_effect(name, excludes),
             )
         };
-        Ok(unknown_names(state, page)?.into_iter().map(notice).collect())
+        Ok(unknown_names(state, page)?
+            .into_iter()
+            .map(notice)
+            .collect())
     }
 
     fn owners(&self, environment: &EnvironmentId, page: &Value) -> Vec<Bytes> {

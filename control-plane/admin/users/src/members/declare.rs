@@ -99,7 +99,9 @@ pub fn declare(
     for membership in wanted.values_mut() {
         if before.get(&membership.member) != Some(membership) {
             membership.declared_in = Some(declaration.clone());
-        } else if let Some(adopted) = adopted(stored, principal, registry, membership, &declaration)? {
+        } else if let Some(adopted) =
+            adopted(stored, principal, registry, membership, &declaration)?
+        {
             *membership = adopted;
         }
     }

@@ -2,7 +2,10 @@
 
 use tidegate_control_admin_core::{AdminError, PreparedWrite, bounded_name};
 use tidegate_control_credentials::Role;
-use tidegate_model::{ErrorCode, tags::{WILDCARD, is_tag}};
+use tidegate_model::{
+    ErrorCode,
+    tags::{WILDCARD, is_tag},
+};
 use tidegate_proto::admin::v1::{CreateTokenRequest, Role as WireRole};
 use tidegate_state::{EnvironmentId, Resource, ResourceKind, StateReader, TokenRecord, query};
 use tidegate_telemetry::clock::now_ms;

@@ -195,10 +195,8 @@ fn invalid_uploads_are_rejected() {
 #[test]
 fn a_team_cannot_copy_an_encrypted_key() {
     let (mut cluster, wildcard) = (teams("a.test/a"), uploaded("a", "*.test"));
-    assert_eq!(
-        codes(cluster.deploy(ADMIN, &[with(wildcard, "spec.hosts", json!(["a.test"]))])),
-        ["host-unused"]
-    );
+    let narrowed = with(wildcard, "spec.hosts", json!(["a.test"]));
+    assert!(codes(cluster.deploy(ADMIN, &[narrowed])).is_empty());
     let stored = &serde_json::from_str::<Value>(&object(&cluster, "a-tls").unwrap()).unwrap()["material"]
         ["stored"];
     let copy = json!({"api": "b", "hosts": ["b.test"], "certificate": stored["chain"], "key": stored["key"]});

@@ -12,13 +12,20 @@ fn shop() -> Value {
 
 fn owned_by_bob() -> Value {
     let listed = json!([{"sourceId": "bob", "role": "OWNER"}]);
-    with(with(shop(), "spec.members", listed), "spec.groups", json!(["team-a"]))
+    with(
+        with(shop(), "spec.members", listed),
+        "spec.groups",
+        json!(["team-a"]),
+    )
 }
 
 fn names(cluster: &Cluster) -> Vec<String> {
     let target = Target::api(ENV, &ApiId::unchecked("shop"));
     let all = Membership::all_in(&cluster.state, &target).unwrap();
-    let mut names: Vec<_> = all.iter().map(|held| held.member.name().to_owned()).collect();
+    let mut names: Vec<_> = all
+        .iter()
+        .map(|held| held.member.name().to_owned())
+        .collect();
     names.sort();
     names
 }
@@ -26,9 +33,16 @@ fn names(cluster: &Cluster) -> Vec<String> {
 #[test]
 fn a_deleted_entry_ends_the_membership() {
     let listing = |entries| members("api/shop", entries);
-    let emptied = with(with(shop(), "spec.members", json!([])), "spec.groups", json!([]));
+    let emptied = with(
+        with(shop(), "spec.members", json!([])),
+        "spec.groups",
+        json!([]),
+    );
     for (first, second) in [
-        (listing(json!([{"user": "bob", "roles": ["OWNER"]}, {"group": "team-a"}])), listing(json!([]))),
+        (
+            listing(json!([{"user": "bob", "roles": ["OWNER"]}, {"group": "team-a"}])),
+            listing(json!([])),
+        ),
         (owned_by_bob(), emptied),
         (owned_by_bob(), shop()),
     ] {
@@ -43,7 +57,12 @@ fn a_deleted_entry_ends_the_membership() {
 
 #[test]
 fn a_replaced_primary_owner_keeps_no_role() {
-    let owner = |user| members("api/shop", json!([{"user": user, "roles": ["PRIMARY_OWNER"]}]));
+    let owner = |user| {
+        members(
+            "api/shop",
+            json!([{"user": user, "roles": ["PRIMARY_OWNER"]}]),
+        )
+    };
     let mut cluster = Cluster::new();
     cluster.draft("ada", &[shop()]).unwrap();
     // The first only lists what is stored already.
@@ -57,7 +76,11 @@ fn a_replaced_primary_owner_keeps_no_role() {
 fn a_document_leaves_what_another_has_granted() {
     let other_team = members("api/shop", json!([{"user": "bob"}]));
     let mut cluster = Cluster::new();
-    cluster.draft("ada", &[shop(), with(other_team, "metadata.name", "other")]).unwrap();
-    cluster.draft("ada", &[shop(), members("api/shop", json!([]))]).unwrap();
+    cluster
+        .draft("ada", &[shop(), with(other_team, "metadata.name", "other")])
+        .unwrap();
+    cluster
+        .draft("ada", &[shop(), members("api/shop", json!([]))])
+        .unwrap();
     assert_eq!(names(&cluster), ["ada", "bob"]);
 }

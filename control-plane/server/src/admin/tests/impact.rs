@@ -172,6 +172,7 @@ fn with_tokens(path: &str, status: &str) -> [Value; 1] {
         "signature": "RSA_RS256",
         "publicKeyResolver": "JWKS_URL",
         "resolverParameter": "https://issuer.test/keys",
+        "audiences": ["orders"],
     });
     [document]
 }
@@ -215,7 +216,8 @@ fn admitting_an_excluded_group_needs_consent() {
     let (mut cluster, open) = (Cluster::new(), orders("/orders", "api-key", "published"));
     let mut limited = open.clone();
     limited["spec"]["plans"][0]["excludedGroups"] = json!(["guests"]);
-    cluster.deploy(ADMIN, &[limited]).unwrap();
+    let guests = super::cluster::manifest("Group", "guests", json!({}));
+    cluster.deploy(ADMIN, &[limited, guests]).unwrap();
     assert_rejected(cluster.deploy(ADMIN, &[open]), FLAG);
 }
 

@@ -38,13 +38,16 @@
 {{- $namesTag := $gateway.tag }}
 {{- range .Values.edge.tags }}
   {{- $namesTag = or $namesTag (not (hasPrefix "!" (trim .))) }}
+  {{- if eq (trim .) "*" }}
+    {{- fail "edge.tags: \"*\" cannot stand beside gatewayApi.tag; list the tags of the APIs that these edges serve" }}
+  {{- end }}
   {{- if eq (nospace . | lower) (print "!" $tag) }}
     {{- fail (printf "edge.tags: excludes %s, which is gatewayApi.tag" $tag) }}
   {{- end }}
 {{- end }}
 {{- if not $namesTag }}
   {{- $live := lookup "v1" "ConfigMap" .Release.Namespace (print (include "tidegate.name" .) "-edge") }}
-  {{- if and $live (not (regexMatch `(?m)^"tags" = \[(.*, )?"[^!]` (dig "data" "edge.toml" "" $live))) }}
+  {{- if and $live (not (regexMatch `(?m)^"tags" = \[(.*, )?"[^!*]` (dig "data" "edge.toml" "" $live))) }}
     {{- fail "gatewayApi.tag: required here, because these edges would get their first tag and stop serving untagged APIs; add a tag to those APIs, then set it" }}
   {{- end }}
 {{- end }}

@@ -26,7 +26,10 @@ impl Subscriber {
         let digest = digest::digest(&digest::SHA256, user.as_bytes());
         let bytes: [u8; 16] = digest.as_ref().first_chunk().copied().unwrap_or_default();
         // The user comes last, because a client chooses how its identifier begins.
-        Self::shared(&format!("{client_identifier}-{:032x}", u128::from_be_bytes(bytes)))
+        Self::shared(&format!(
+            "{client_identifier}-{:032x}",
+            u128::from_be_bytes(bytes)
+        ))
     }
 
     /// One stream.

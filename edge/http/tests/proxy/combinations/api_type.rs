@@ -104,8 +104,7 @@ impl ApiType {
                 ("message", "mock", json!([post, sse]))
             }
             Self::Llm => {
-                address["models"] =
-                    json!([{"name": "m", "inputPrice": 1, "outputPrice": 50}, {"name": "other", "inputPrice": 1, "outputPrice": 50}]);
+                address["models"] = json!([{"name": "m", "inputPrice": 1, "outputPrice": 50}, {"name": "other", "inputPrice": 1, "outputPrice": 50}]);
                 ("llm-proxy", "llm-proxy", signing("llm-proxy"))
             }
             Self::Mcp => ("mcp-proxy", "mcp-proxy", signing("mcp-proxy")),

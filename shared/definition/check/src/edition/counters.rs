@@ -13,7 +13,14 @@ pub(super) fn violations(document: &SourceDocument) -> Vec<Violation> {
 /// Writes those settings into the canonical `spec` from which `document` was read, so that the limits count as before.
 pub(super) fn confirm_counters(document: &SourceDocument, spec: &mut Value) {
     for counter in unstated(document) {
-        let pointer = format!("/{}", counter.violation.path.replace(['.', '['], "/").replace(']', ""));
+        let pointer = format!(
+            "/{}",
+            counter
+                .violation
+                .path
+                .replace(['.', '['], "/")
+                .replace(']', "")
+        );
         if let Some((window, name)) = pointer.rsplit_once('/')
             && let Some(Value::Object(fields)) = spec.pointer_mut(window)
         {
@@ -52,8 +59,16 @@ mod tests {
             (json!([rate(5)]), json!([rate(5)]), 2),
             (json!([quota(5), quota(9)]), json!([]), 2),
             (json!([]), json!([spike, spike, rate(5)]), 2),
-            (json!([]), json!([keyed("{#context.attributes['user']}")]), 1),
-            (json!([rate(5)]), json!([rate(6), keyed("a"), keyed("a")]), 0),
+            (
+                json!([]),
+                json!([keyed("{#context.attributes['user']}")]),
+                1,
+            ),
+            (
+                json!([rate(5)]),
+                json!([rate(6), keyed("a"), keyed("a")]),
+                0,
+            ),
         ] {
             let mut manifest = json!({"apiVersion": "tidegate/v1", "kind": "Api", "metadata": {"name": "a"}, "spec": {
                 "apiVersion": "1", "type": "proxy", "flows": of_api,

@@ -302,7 +302,14 @@ impl Walk {
         self.path.pop();
     }
 
-    fn add(&mut self, setting: &Setting<'_>, v1: Value, v2: Value, is_safe: bool, since: Option<u64>) {
+    fn add(
+        &mut self,
+        setting: &Setting<'_>,
+        v1: Value,
+        v2: Value,
+        is_safe: bool,
+        since: Option<u64>,
+    ) {
         let mut path = self.path.clone();
         path.push(setting.name.to_owned());
         self.found.push(MarkedField {

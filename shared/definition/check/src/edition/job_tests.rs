@@ -86,6 +86,30 @@ fn a_limit_does_not_narrow_a_flow_that_denies_access() {
 }
 
 #[test]
+fn a_selector_matches_whole_segments_unless_its_flow_protects() {
+    let mock = |status: &str| json!({"policy": "mock", "configuration": {"status": status}});
+    let removal = json!({"policy": "transform-headers", "configuration": {"removeHeaders": ["A"]}});
+    for (path, step, expected) in [
+        ("/health", mock("200"), json!("SEGMENTS")),
+        ("/a/:id", json!({"policy": "grpc-web"}), json!("SEGMENTS")),
+        ("/(?!a)", mock("200"), Value::Null),
+        ("/admin", mock("403"), Value::Null),
+        ("/orders", removal, Value::Null),
+    ] {
+        let flows = json!([{"selectors": [{"path": path}], "request": [step]}]);
+        let mut stored = read(&json!({"path": "/", "target": "https://a.test", "flows": flows}));
+        let operator = |spec: &Value| spec["flows"][0]["selectors"][0]["pathOperator"].clone();
+        assert_eq!(operator(&stored), expected, "{path}");
+        assert_eq!(operator(&exported(&stored)), Value::Null, "{path}");
+
+        let selector = stored["flows"][0]["selectors"][0].as_object_mut().unwrap();
+        if selector.shift_remove("pathOperator").is_some() {
+            assert_eq!(operator(&exported(&stored)), "STARTS_WITH", "{path}");
+        }
+    }
+}
+
+#[test]
 fn cors_methods_can_be_in_lower_case() {
     let cors = json!({"allowOrigin": ["*"], "allowMethods": ["post"]});
     let canonical = read(&json!({"path": "/", "target": "http://a.test", "cors": cors}));
@@ -288,10 +312,8 @@ fn settings_of_access_that_misbehave_get_a_warning() {
             "target: 'http://a.test', listeners: [{{paths: [{{path: /a}}], cors: {{enabled: true, {fields}}}}}]"
         )
     };
-    let jwt = "{name: j, security: {type: jwt, configuration: {publicKeyResolver: JWKS_URL, resolverParameter: 'https://id.test'}}}";
     let users = "{name: u, type: auth-provider-inline-resource, configuration: {users: [{username: a, password: '$apr1$hash'}]}}";
     assert_warnings(&[
-        (plans(jwt), "open-access", "audiences"),
         (
             plans("{name: o, security: key-less, paths: [/a/up]}"),
             "never-matches",
@@ -327,11 +349,6 @@ fn routes_and_limits_that_misbehave_get_a_warning() {
     let selector = |selector: &str| {
         format!("{PROXY}, flows: [{{selectors: [{selector}], target: 'http://b.test'}}]")
     };
-    let limited = "{request: [{policy: rate-limit, configuration: {rate: {limit: 5}}}]}";
-    let by_user = step(
-        "rate-limit",
-        r#"rate: {limit: 5, key: "{#context.attributes['user']}"}"#,
-    );
     assert_warnings(&[
         (
             route("{pattern: '/api/(.*)', url: /b}"),
@@ -362,16 +379,6 @@ fn routes_and_limits_that_misbehave_get_a_warning() {
             selector("{path: /users/*/secrets}"),
             "never-matches",
             "/users/:name/secrets",
-        ),
-        (
-            format!("{PROXY}, flows: [{limited}, {limited}]"),
-            "counter-scope",
-            "rateLimit",
-        ),
-        (
-            format!("{by_user}, plans: [{{name: o, security: key-less}}]"),
-            "counter-scope",
-            "per user",
         ),
     ]);
 }

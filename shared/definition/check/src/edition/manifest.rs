@@ -20,6 +20,7 @@ use super::{
     names::{Names, field_names, suggesting},
     overrides,
     strictness::{self, merge},
+    tags::ambiguous_tags,
 };
 use crate::{limits::VIOLATIONS_MAX, schema_node::Node};
 
@@ -57,6 +58,7 @@ pub(super) fn read(
 ) -> Result<SourceDocument, Vec<Violation>> {
     let shape = spec_shape(Parts::of(&manifest).kind).map_err(|violation| vec![violation])?;
     let mut found = take_unknown_top_fields(&mut manifest, shape);
+    found.extend(ambiguous_tags(&mut manifest));
     let Expansion {
         origins,
         violations,
@@ -82,6 +84,9 @@ pub(super) fn read(
         .as_ref()
         .map_or_else(Vec::clone, strictness::violations);
     invalid.extend(document.iter().flat_map(counters::violations));
+    if let Ok(read) = &document {
+        invalid = merge(invalid, super::audiences::violations(read));
+    }
     for violation in &mut invalid {
         if let Some(name) = names.suggestions.get(&violation.path) {
             violation.expected = format!("{} (did you mean `{name}`?)", violation.expected);
@@ -148,6 +153,7 @@ fn kind_of(manifest: &Value) -> Option<Kind> {
 
 fn expand(manifest: &mut Value) -> Expansion {
     let mut expansion = Expansion::default();
+    expansion.tags(manifest);
     match (kind_of(manifest), manifest.get_mut("spec")) {
         (Some(Kind::Api), Some(spec)) => expansion.api(spec),
         (Some(Kind::Organization), Some(spec)) => complete_selectors(spec, ApiType::Http),
@@ -166,11 +172,11 @@ fn with_defaults(mut manifest: Value, level: u32) -> Result<SourceDocument, Vec<
     match (&mut document, kind) {
         (SourceDocument::Api(api), Some(kind)) => {
             api.edition = Edition::V2;
-            write_defaults_at(kind, &mut api.canonical, Edition::V2, level);
+            api.defaulted = write_defaults_at(kind, &mut api.canonical, Edition::V2, level);
         }
         (SourceDocument::Asset(asset), Some(kind)) => {
             asset.edition = Edition::V2;
-            write_defaults_at(kind, &mut asset.canonical, Edition::V2, level);
+            asset.defaulted = write_defaults_at(kind, &mut asset.canonical, Edition::V2, level);
         }
         (SourceDocument::Application(application), _) => application.edition = Edition::V2,
         (SourceDocument::Manifest(manifest), _) => manifest.edition = Edition::V2,

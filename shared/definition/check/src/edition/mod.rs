@@ -3,8 +3,10 @@
 //! A manifest passes four stages: its short forms are expanded, it is read as `tidegate/v1`, the differing defaults are
 //! written into it, and it is checked. The last two need the schemas of policies, so the model's own parser rejects this edition.
 
+mod audiences;
 mod conversion;
 mod cors;
+mod counters;
 mod defaults;
 mod expansion;
 mod file;
@@ -22,13 +24,16 @@ mod safe_defaults;
 mod safe_defaults_tests;
 mod short_forms;
 mod strictness;
+mod tags;
 mod target;
 #[cfg(test)]
 mod target_tests;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod token_tests;
 
-pub use conversion::{Converted, convert_to_v2};
+pub use conversion::{Converted, ConvertedFile, Unconvertible, convert_to_v2};
 pub use defaults::{MarkedField, marked_fields, write_defaults};
 pub use file::{ParsedFile, parse_file, parse_for_level, parse_source, parse_with_lines};
 pub(crate) use inference::{items_mut, take};

@@ -59,7 +59,11 @@ pub fn safe_default_differences(kind: Kind, canonical: &Value) -> Vec<Notice> {
             "it is absent, so it gets the safe value {}; Gravitee behaves as with {}",
             field.v2, field.v1
         );
-        Notice::new(NoticeCode::GraviteeDifference, field.written_path(), message)
+        Notice::new(
+            NoticeCode::GraviteeDifference,
+            field.written_path(),
+            message,
+        )
     };
     let missing = missing_safe_defaults(kind, canonical);
     missing.iter().map(describe).collect()

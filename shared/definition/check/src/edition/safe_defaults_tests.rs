@@ -101,7 +101,11 @@ fn a_token_is_introspected_in_a_form_unless_another_way_is_written() {
 #[test]
 fn a_consumer_reads_committed_records_and_misses_no_new_topic() {
     for (qos, mut consumer, reset) in [
-        ("at-least-once", json!({"topicPattern": "a.*"}), json!("earliest")),
+        (
+            "at-least-once",
+            json!({"topicPattern": "a.*"}),
+            json!("earliest"),
+        ),
         ("none", json!({"topicPattern": "a.*"}), Value::Null),
         ("at-least-once", json!({"topics": ["a"]}), Value::Null),
     ] {
@@ -136,10 +140,18 @@ fn input_without_a_safe_value_is_rejected() {
     ] {
         let lists = json!({"whitelistIps": ["10.0.0.0/8"], "blacklistIps": [denied], "isInclusiveHostCount": is_inclusive});
         let api = spec("ip-filtering", &lists);
-        assert_eq!(is_blocked(&api, "isInclusiveHostCount"), expected, "{lists}");
+        assert_eq!(
+            is_blocked(&api, "isInclusiveHostCount"),
+            expected,
+            "{lists}"
+        );
     }
     for (shared, inherits, expected) in [
-        (json!({"headers": [{"name": "A", "value": "b"}]}), None, true),
+        (
+            json!({"headers": [{"name": "A", "value": "b"}]}),
+            None,
+            true,
+        ),
         (json!({"ssl": {"trustAll": true}}), None, true),
         (json!({"ssl": {"trustAll": true}}), Some(false), false),
         (json!({"http": {"readTimeout": 1}}), None, false),
@@ -179,7 +191,8 @@ fn only_an_export_of_the_previous_release_has_changed_defaults() {
         ["flows[0].request[0].configuration.checkCertificateValidity"]
     );
     for is_checked in [None, Some(true)] {
-        api["flows"][0]["request"][0]["configuration"] = json!({"checkCertificateValidity": is_checked});
+        api["flows"][0]["request"][0]["configuration"] =
+            json!({"checkCertificateValidity": is_checked});
         assert!(changed(convert_to_v2(manifest("v1", &api)).manifest).is_empty());
     }
 }

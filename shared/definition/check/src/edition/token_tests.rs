@@ -73,7 +73,9 @@ fn a_public_issuer_needs_subscriptions_scopes_or_a_rule() {
             (step("oidc-login", &format!("{login}{rule}")), false),
         ] {
             let found = blockers(&format!("{PROXY}, {part}"));
-            let needs_rule = found.iter().any(|path| path.ends_with("configuration.allow"));
+            let needs_rule = found
+                .iter()
+                .any(|path| path.ends_with("configuration.allow"));
             assert_eq!(needs_rule, is_blocked, "{part}: {found:?}");
         }
     }
@@ -87,13 +89,16 @@ fn an_mcp_api_does_not_take_its_audience_from_the_client() {
         ("audiences: [tools]", "", false),
         ("", ", audiences: [tools]", false),
     ] {
-        let listener =
-            format!("{{paths: [{{path: /a}}], entrypoints: [{{configuration: {{{entrypoint}}}}}]}}");
+        let listener = format!(
+            "{{paths: [{{path: /a}}], entrypoints: [{{configuration: {{{entrypoint}}}}}]}}"
+        );
         let plans = plan("jwt", &format!("{KEY_SET}{more}"));
         let spec =
             format!("type: mcp-proxy, target: 'http://a.test', listeners: [{listener}], {plans}");
         let found = blockers(&spec);
-        let needs_resource = found.iter().any(|path| path.ends_with("configuration.resource"));
+        let needs_resource = found
+            .iter()
+            .any(|path| path.ends_with("configuration.resource"));
         assert_eq!(needs_resource, is_blocked, "{spec}: {found:?}");
     }
 }

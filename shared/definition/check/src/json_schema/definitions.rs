@@ -122,6 +122,10 @@ impl Definitions {
                 schema = choice(&[field.shape.choices(), vec![KAFKA_TYPE]].concat());
                 schema["description"] = description.into();
             }
+            let has_tag_match = || object.fields.iter().any(|other| other.name == "tagMatch");
+            if self.is_v2() && field.name == "tags" && has_tag_match() {
+                schema = sharding_tags(&schema);
+            }
             properties.insert(field.name.to_owned(), schema);
         }
         let cases = inferred_cases.unwrap_or_else(|| self.cases(object, &mut properties));
@@ -176,6 +180,15 @@ impl Definitions {
         }
         cases
     }
+}
+
+/// Returns the schema of a `list` of tags that can also stand under `all` or `any`.
+fn sharding_tags(list: &Value) -> Value {
+    let mut schema = list.clone();
+    schema["type"] = json!(["array", "object"]);
+    schema["properties"] = json!({"all": list, "any": list});
+    schema["additionalProperties"] = false.into();
+    schema
 }
 
 fn choice(names: &[&str]) -> Value {

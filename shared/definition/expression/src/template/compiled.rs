@@ -214,7 +214,9 @@ impl Template {
             return Ok(Some(Cow::Borrowed(text)));
         }
         let url = self.operands(scope)?.map(|operands| url::join(&operands));
-        let url = url.transpose().map_err(|kind| EvalError { position: 0, kind })?;
+        let url = url
+            .transpose()
+            .map_err(|kind| EvalError { position: 0, kind })?;
         Ok(url.map(Cow::Owned))
     }
 

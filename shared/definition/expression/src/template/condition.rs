@@ -208,7 +208,9 @@ impl Condition {
     /// Returns `true` if the condition holds only when its searches look inside the text of a single audience.
     #[must_use]
     pub fn holds_inside_audience(&self, scope: &dyn Scope) -> bool {
-        self.may_search_audience && self.evaluate_once(scope, true) == Ok(true) && !self.holds(scope)
+        self.may_search_audience
+            && self.evaluate_once(scope, true) == Ok(true)
+            && !self.holds(scope)
     }
 
     /// Returns `path` in the letter case of the texts with which the condition compares the path, if that differs.
@@ -220,7 +222,11 @@ impl Condition {
         }
     }
 
-    fn evaluate_once(&self, scope: &dyn Scope, is_inside_audience: bool) -> Result<bool, EvalError> {
+    fn evaluate_once(
+        &self,
+        scope: &dyn Scope,
+        is_inside_audience: bool,
+    ) -> Result<bool, EvalError> {
         let reading = Reading {
             scope,
             missing_values: self.missing_values,

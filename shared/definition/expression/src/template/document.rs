@@ -60,9 +60,10 @@ pub(super) fn join(operands: &[Operand], escaping: Escaping) -> String {
         Escaping::Json => join_json(operands),
         Escaping::Xml => join_xml(operands),
         Escaping::Form => join_form(operands),
-        Escaping::None | Escaping::Detected => {
-            operands.iter().map(|operand| operand.text.as_str()).collect()
-        }
+        Escaping::None | Escaping::Detected => operands
+            .iter()
+            .map(|operand| operand.text.as_str())
+            .collect(),
     }
 }
 

@@ -3,18 +3,19 @@
 //! A template that is a single expression keeps the type of its value. Any other template evaluates
 //! to text, in which null is empty.
 
+mod comparisons;
 mod compiled;
 mod condition;
 mod document;
 mod entries;
+mod path_words;
 mod split;
 #[cfg(test)]
 mod tests;
-mod unguarded;
 mod url;
 
+pub use comparisons::Comparison;
 pub use compiled::{EvaluatedPart, Piece, Template};
 pub use condition::{Condition, ConditionEffect, TargetUse};
 pub use document::Escaping;
 pub use entries::EntryReads;
-pub use unguarded::UnguardedValues;

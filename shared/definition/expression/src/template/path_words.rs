@@ -78,15 +78,31 @@ mod tests {
     #[test]
     fn a_path_gets_the_letter_case_of_the_condition() {
         for (source, path, expected) in [
-            ("#request.pathInfo == '/admin'", "/ADMIN/É", Some("/admin/É")),
+            (
+                "#request.pathInfo == '/admin'",
+                "/ADMIN/É",
+                Some("/admin/É"),
+            ),
             ("#request.pathInfo == '/admin'", "/admin/Ada", None),
-            ("'/myAdmin' == #request.path", "/myadmins", Some("/myAdmins")),
-            ("#request.pathInfo.endsWith('.bak')", "/a.BAK", Some("/a.bak")),
+            (
+                "'/myAdmin' == #request.path",
+                "/myadmins",
+                Some("/myAdmins"),
+            ),
+            (
+                "#request.pathInfo.endsWith('.bak')",
+                "/a.BAK",
+                Some("/a.bak"),
+            ),
             ("#request.pathInfos[1] == 'a'", "/A", Some("/a")),
             ("#request.pathInfo != '/Public'", "/Public", None),
             ("#request.pathInfo matches '/(a|A)'", "/a/A", None),
             (r"#request.pathInfo matches '/[A-Z]\S'", "/a/s", None),
-            ("#request.path != '/a' && #request.method == 'GET'", "/get", None),
+            (
+                "#request.path != '/a' && #request.method == 'GET'",
+                "/get",
+                None,
+            ),
         ] {
             let respelled = PathWords::of(source).respell(path);
             assert_eq!(respelled.as_deref(), expected, "{source} {path}");

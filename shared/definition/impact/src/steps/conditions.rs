@@ -46,12 +46,16 @@ pub(crate) fn compare_conditions<'a>(before: Running<'a>, after: Running<'a>) ->
 /// Reports a condition that keeps its text and gets other rules, as in the first deployment with the safe default.
 fn changed_mode(before: Running<'_>, after: Running<'_>) -> Option<Finding> {
     let (old, new) = (modes(before), modes(after));
-    let (_, mode) = new
-        .iter()
-        .find(|(text, mode)| !old.contains(&(*text, *mode)) && old.contains(&(*text, other(*mode))))?;
+    let (_, mode) = new.iter().find(|(text, mode)| {
+        !old.contains(&(*text, *mode)) && old.contains(&(*text, other(*mode)))
+    })?;
     let clause = match mode {
-        ConditionMode::Safe => "a test of a missing value becomes false, so a step or a plan may apply to other requests",
-        ConditionMode::Gravitee => "a condition fails for a missing value, so a step or a plan may apply to other requests",
+        ConditionMode::Safe => {
+            "a test of a missing value becomes false, so a step or a plan may apply to other requests"
+        }
+        ConditionMode::Gravitee => {
+            "a condition fails for a missing value, so a step or a plan may apply to other requests"
+        }
     };
     Some(Finding::new(FindingKind::ProtectionChanged, Subject::Api, clause).breaking(false))
 }
@@ -72,7 +76,10 @@ fn modes(running: Running<'_>) -> BTreeSet<(&str, ConditionMode)> {
     }
     for flow in all_flows(running) {
         for selector in &flow.selectors {
-            if let Selector::Condition { condition, mode, .. } = selector {
+            if let Selector::Condition {
+                condition, mode, ..
+            } = selector
+            {
                 modes.insert((condition.trim(), *mode));
             }
         }

@@ -198,7 +198,12 @@ impl<'a> GuardReader<'a, '_> {
                     .filter(|_| phase.is_per_message());
                 for condition in step.condition.iter().chain(of_message) {
                     self.work.spend(condition.len())?;
-                    conditions.add(self.running, condition, step.on_expression_error, step.condition_mode);
+                    conditions.add(
+                        self.running,
+                        condition,
+                        step.on_expression_error,
+                        step.condition_mode,
+                    );
                 }
             }
             guards.push(Guard {

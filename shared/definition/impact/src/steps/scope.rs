@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tidegate_model::ShardingTags;
-use tidegate_model::api::{ApiKind, Flow, OnExpressionError, PathOperator, Selector};
+use tidegate_model::api::{
+    ApiKind, ConditionMode, Flow, OnExpressionError, PathOperator, Selector,
+};
 
 use crate::{change::Running, settings::text_hash};
 
@@ -15,6 +17,8 @@ const PARAMETER: &str = ":";
 pub(super) struct Scope {
     segments: Vec<String>,
     is_exact: bool,
+    /// Whether the last segment also matches longer ones.
+    is_prefix: bool,
     /// HTTP methods, or the operations of a channel.
     methods: BTreeSet<String>,
     mcp_methods: BTreeSet<String>,
@@ -34,10 +38,11 @@ impl Conditions {
         running: Running<'_>,
         condition: &str,
         on_error: OnExpressionError,
+        mode: ConditionMode,
     ) {
         if !condition.trim().is_empty() {
-            self.0
-                .insert(text_hash(running, condition.trim()), on_error.fails());
+            let fails = on_error.fails() || mode == ConditionMode::Safe;
+            self.0.insert(text_hash(running, condition.trim()), fails);
         }
     }
 
@@ -77,9 +82,12 @@ impl Scope {
                     scope.set_path(path, *path_operator, methods);
                     for header in headers {
                         let condition = format!("{header:?}");
-                        scope
-                            .conditions
-                            .add(running, &condition, OnExpressionError::Fail);
+                        scope.conditions.add(
+                            running,
+                            &condition,
+                            OnExpressionError::Fail,
+                            ConditionMode::Safe,
+                        );
                     }
                 }
                 Selector::Channel {
@@ -94,9 +102,10 @@ impl Scope {
                 Selector::Condition {
                     condition,
                     on_expression_error,
+                    mode,
                 } => scope
                     .conditions
-                    .add(running, condition, *on_expression_error),
+                    .add(running, condition, *on_expression_error, *mode),
                 Selector::Mcp { methods } => scope.mcp_methods.extend(methods.iter().cloned()),
                 Selector::Other(_) => return None,
             }
@@ -115,6 +124,8 @@ impl Scope {
         });
         self.segments.extend(segments.map(str::to_owned));
         self.is_exact |= operator == PathOperator::Equals;
+        let ends_in_text = self.segments.last().is_some_and(|last| last != PARAMETER);
+        self.is_prefix |= ends_in_text && operator == PathOperator::StartsWith;
         self.methods.extend(methods.iter().cloned());
     }
 
@@ -124,6 +135,7 @@ impl Scope {
             other.is_exact && self.segments == other.segments
         } else {
             other.segments.starts_with(&self.segments)
+                && (self.is_prefix || !other.is_prefix || self.segments != other.segments)
         };
         has_path
             && (self.tags.is_empty() || self.tags == other.tags)

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{
     fields::{flow, step},
-    selector::{OnExpressionError, Selector},
+    selector::{ConditionMode, OnExpressionError, Selector},
 };
 use crate::{
     limits,
@@ -65,6 +65,8 @@ pub struct Step {
     pub message_condition: Option<String>,
     /// What happens if one of its conditions fails to evaluate, or it cannot read a Kafka record.
     pub on_expression_error: OnExpressionError,
+    /// The rules by which its conditions are evaluated.
+    pub condition_mode: ConditionMode,
 }
 
 /// The configuration field in which a step references a shared policy group.
@@ -210,6 +212,7 @@ impl Step {
             configuration: at.object(&step::configuration),
             condition: expression(at, &step::condition),
             message_condition: expression(at, &step::messageCondition),
+            condition_mode: at.label(&step::conditionMode, ConditionMode::Gravitee),
             on_expression_error: at.label(&step::onExpressionError, OnExpressionError::Default),
         }
     }

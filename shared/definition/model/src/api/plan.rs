@@ -6,7 +6,7 @@ use super::deprecation::Deprecation;
 use super::fields::{plan, plan_security};
 use super::flow::Flow;
 use super::plan_paths::PlanPaths;
-use super::selector::OnExpressionError;
+use super::selector::{ConditionMode, OnExpressionError};
 use crate::{
     PlanId, limits,
     read::{JsonCursor, Label, is_same_label},
@@ -40,6 +40,8 @@ pub struct Plan {
     pub selection_rule: Option<String>,
     /// What happens if that rule fails to evaluate.
     pub on_expression_error: OnExpressionError,
+    /// The rules by which that rule is evaluated.
+    pub condition_mode: ConditionMode,
     /// Sharding tags.
     pub tags: ShardingTags,
     /// Flows of its clients, before those of the API.
@@ -196,11 +198,12 @@ impl Plan {
             needs_approval: at
                 .field(&plan::validation)
                 .and_then(|field| field.value().as_str())
-                .is_some_and(|label| is_same_label(label, "manual")),
+                .is_none_or(|label| !is_same_label(label, "auto")),
             paths: at.field(&plan::paths).map(|paths| PlanPaths::read(&paths)),
             except_paths: at
                 .field(&plan::exceptPaths)
                 .map(|paths| PlanPaths::read(&paths)),
+            condition_mode: at.label(&plan::conditionMode, ConditionMode::Gravitee),
             on_expression_error: at.label(&plan::onExpressionError, OnExpressionError::Default),
             selection_rule: at
                 .text(&plan::selectionRule, limits::LONG_TEXT)

@@ -100,6 +100,8 @@ codes! {
             => "Deploy the dictionary with that entry, or correct the expression.",
         NotDeployable = "NOT_DEPLOYABLE": "A definition keeps running, but its next deployment is rejected. A rollback passes, and so does a deployment that only withdraws access or replaces a credential."
             => "Run `tidegate lint` on its file, and correct the fields that it names.",
+        UnsafeDefault = "UNSAFE_DEFAULT": "A definition that an earlier release has deployed lacks a safe default, and keeps its old meaning."
+            => "Deploy it again once the feature level is 9. To keep the old meaning, write that value in its file.",
         StepMisplaced = "STEP_MISPLACED": "A step of a shared policy group or of the organisation cannot work in an API."
             => "Find the step with `tidegate diff` on the API's file.",
         StepNeedsReview = "STEP_NEEDS_REVIEW": "A deployed step may admit requests that its author would deny."
@@ -151,8 +153,6 @@ codes! {
             => "If the edge was compromised, run `tidegate token revoke ID`.",
         ConsolePlaintext = "CONSOLE_PLAINTEXT": "The console is served over plain HTTP beyond loopback."
             => "Remove `console-http`, and use the REST port.",
-        OidcOpen = "OIDC_OPEN": "Every user of the OpenID provider can log in."
-            => "Set `oidc.allow`.",
         PortalOnRestPort = "PORTAL_ON_REST_PORT": "A portal is configured, and is served only on the REST port."
             => "Set `portal` on the nodes, and expose only that port.",
         HttpsMissing = "HTTPS_MISSING": "Edges that listen on a network have no HTTPS listener."
@@ -171,8 +171,6 @@ codes! {
             => "Remove `trustAll`, and give a `trustStore` for a private CA.",
         SecretInDefinition = "SECRET_IN_DEFINITION": "Definitions contain secrets in clear text."
             => "Read them from a secret provider, or from a property that is `encryptable`.",
-        LimitFailsOpen = "LIMIT_FAILS_OPEN": "Exact limits admit every request while their counter is unreachable."
-            => "Set `onUnreachable: closed`.",
         DefaultStrategyMissing = "DEFAULT_STRATEGY_MISSING": "A deployment reaches the edges of all regions at once."
             => "Give the environment a `rollout` that begins with one region, and has `sharedResources: true`.",
     }

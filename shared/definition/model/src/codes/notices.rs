@@ -16,28 +16,14 @@ codes! {
             => "For a part, write `aud.toString().contains('a')`. For a whole audience, write `aud.containsAll({'a'})`, or `[].concat(aud).includes('a')` in a script.",
         BatchGrowth = "batch-growth": "A step can make a batch of Kafka records larger than its topic allows."
             => "Raise the topic's `max.message.bytes`; 4194304 is enough for clients with default settings. To remove the warning, then state the largest batch as `batchBytesMax` of `kafka-produce-rules` in the same flow.",
-        BudgetRenewable = "budget-renewable": "A plan accepts subscriptions automatically, and each new one gets a full budget."
-            => "Give the plan `validation: manual`, or add a budget for all subscriptions, with a fixed `key` and `useKeyOnly: true`.",
-        BudgetTooSmall = "budget-too-small": "A budget is less than one call may reserve, or seems not to be in millionths."
-            => "Raise the limit. State money in millionths: 50000000 is 50.00.",
-        BudgetUnbounded = "budget-unbounded": "A budget lacks a setting that bounds a call."
-            => "Set what the message names, in the models or in the step.",
-        ClientValueKept = "client-value-kept": "A client can supply a header or query parameter that a step takes from claims or attributes."
-            => "Set the value in a step without a condition, instead of appending it. Or remove the name in an earlier step.",
-        ConditionCanFail = "condition-can-fail": "A selection rule or the condition of a protective step fails if a header, a claim or another value is missing. The step is then skipped, or with `onExpressionError: fail` the request fails."
-            => "Compare the value with `null` before you use it.",
         Conflict = "conflict": "Two documents have the same name, ID or route, so `apply` rejects them together."
             => "Change one of the documents, or check and apply them separately.",
-        Converted = "converted": "A setting of a v1 or v2 definition behaves differently after its conversion, or is dropped."
+        Converted = "converted": "A setting of a v1 or v2 definition behaves differently after its conversion, or is dropped. Or an export of the previous release lacks a field whose default has changed."
             => "Check the converted definition, which `tidegate export` prints, and keep that in place of the old file.",
-        CounterScope = "counter-scope": "A limit counts other requests together than it seems to: two flows share a counter, or a user gets one for each address."
-            => "Use the `rateLimit` of a flow, as in `5/minute per user`, or give the step a `key` and `per`.",
         Default = "default": "A value is not known, and the default is used in its place."
             => "Use one of the values that `tidegate explain` lists for the field.",
         EmptyGroup = "empty-group": "An endpoint group has no endpoints, so requests that are routed to it fail."
             => "Add an endpoint, or remove the group.",
-        ExactButOpen = "exact-but-open": "An exact limit admits every request while its counter is unreachable."
-            => "Set `onUnreachable: closed`, or choose another `mode`.",
         GraviteeDifference = "gravitee-difference": "A part of a document in one of Gravitee's formats behaves differently in Tidegate."
             => "Check that the behaviour suits the API, and keep the manifest that `tidegate export` prints in place of the file.",
         InvalidPattern = "invalid-pattern": "A path pattern has an invalid regular expression, or syntax that has another meaning in an Ant pattern. Or a Kafka rule or a route uses `*` as a wildcard."
@@ -48,12 +34,8 @@ codes! {
             => "Read the key from a secret or an encrypted property.",
         LeftOut = "left-out": "A field or document has no counterpart in Tidegate, and is not stored."
             => "Remove it from the file.",
-        McpResource = "mcp-resource": "An MCP API requires tokens, but does not state its own URL or its authorisation servers."
-            => "Set `resource` and `authorizationServers` in the MCP entrypoint.",
         MisplacedStep = "misplaced-step": "A step of a shared policy group or of the organisation cannot work in its flow, or in an API that runs it."
             => "Change the step or its flow, as the message says.",
-        ModelUnpriced = "model-unpriced": "A budget of money lacks a model's price."
-            => "Set the prices that the message names. A price can be 0.",
         SecretsNotCompared = "secrets-not-compared": "A diff by a caller who may only read ignores the secrets that a file has in plain text."
             => "Compare with the right to apply the file, or keep the encrypted values of an export in it.",
         MissingDictionary = "missing-dictionary": "An expression reads a dictionary or an entry that is not deployed in the environment."
@@ -70,18 +52,14 @@ codes! {
             => "Write the form that the message shows.",
         NoEffect = "no-effect": "A setting has no effect in this type of API, or without another setting."
             => "Remove the setting.",
-        NoTerms = "no-terms": "A plan's `generalConditions` names no published Markdown page, so subscribers accept no terms."
+        NoTerms = "no-terms": "A plan's `generalConditions` names no published Markdown page, so consumers cannot subscribe to it."
             => "Publish a Markdown page of the API, and name it in `generalConditions`.",
         NotEnforced = "not-enforced": "A draft has a setting that is meant to protect the API, and that edges do not enforce."
             => "Protect the API in another way, and remove the setting.",
-        NotInherited = "not-inherited": "An endpoint does not inherit the `sharedConfiguration` of its group."
-            => "Set `inheritConfiguration: true` on the endpoints.",
-        OpenAccess = "open-access": "A setting admits more clients than the rest of the definition suggests."
-            => "Restrict it as the message says.",
+        OpenAccess = "open-access": "A keyless plan serves every path, beside a plan with credentials."
+            => "List the public paths in the plan's `paths`.",
         OptionalBlacklist = "optional-blacklist": "An expression in a blacklist denies no address if its value is absent."
             => "End the expression with `?: ''` to accept that, or with `?: '0.0.0.0/0,::/0'` to deny all.",
-        PatternAtLatest = "pattern-at-latest": "A subscriber can miss the first records of a topic pattern that has matched no topic so far."
-            => "Set `autoOffsetReset: earliest`, or list the `topics`.",
         SchemaIdLost = "schema-id-lost": "A Kafka step can remove or displace the schema ID that deserializers need."
             => "Leave the headers `__key_schema_id` and `__value_schema_id` alone, and build a new key from the fields of `#message.jsonKey`.",
         SelectorPath = "selector-path": "A selector begins with the listener's path, although it is compared with the path after that."
@@ -94,8 +72,6 @@ codes! {
             => "Unless that is intended, add the step to a flow for all paths.",
         Undeployable = "undeployable": "A draft cannot be deployed, for example because it names a policy, a resource type or a shared policy group that does not exist."
             => "Give the field the expected value.",
-        UnknownCaller = "unknown-caller": "A step needs the caller, but runs before any plan: in the organisation's flows, or in `entrypointConnect`."
-            => "Move the step to a plan or an API, for example as a shared policy group.",
         UnknownField = "unknown-field": "A field is not known. It is stored, and has no effect."
             => "Correct the name, or remove the field.",
         UnknownProperty = "unknown-property": "An expression reads a property that its variable does not have."
@@ -108,10 +84,8 @@ codes! {
             => "Give the earlier plan `paths` or a `selectionRule`, or close one of the plans.",
         UnservedEntrypoint = "unserved-entrypoint": "No endpoint can serve an entrypoint of a message API."
             => "Enable the `consumer` or `producer` of an endpoint, or remove the entrypoint.",
-        UnservedLoginPath = "unserved-login-path": "A login step does not run for its callback or logout path."
-            => "Choose a path that the step's flow selects, or let the flow select all paths.",
-        UnsignedIds = "unsigned-ids": "An LLM or MCP API does not bind the IDs of stored responses or tasks to its callers or endpoints."
-            => "Set `signIds` in the entrypoint.",
+        UnsignedIds = "unsigned-ids": "An authorisation service names no user, so signed IDs are bound only to the subscription or the keyless plan."
+            => "Assign the attribute `user` in a later step.",
         UnusedStep = "unused-step": "A step is in a phase in which it does nothing."
             => "Move the step to a phase that its policy supports, or remove it.",
     }
@@ -121,8 +95,6 @@ codes! {
             => "Upload the full chain: the server's certificate, followed by its issuers.",
         CertificateTags = "certificate-tags": "The sharding tags of an API select edges that get no certificate for its host."
             => "Give the certificate the tags of the API.",
-        ClientAddressUntrusted = "client-address-untrusted": "A rule relies on the client's address, and an edge trusts `X-Forwarded-For` from every client."
-            => "Set `--trusted-proxies` on the edges to the networks of your proxies, or to `\"\"` without any.",
         DictionaryKey = "dictionary-key": "Expressions read a dictionary by a key that differs from its `hrid`."
             => "Use the reported key in expressions.",
         DraftChangesLost = "draft-changes-lost": "A rollback discards changes of the draft that were never deployed, such as the publication of a plan."
@@ -195,7 +167,7 @@ codes! {
             => "Stop consumers without a group first, and reset their offsets. Commit offsets in the new logs for groups that must not follow `auto.offset.reset`. Deploy a new mapping or prefix to all edges at once.",
         UnconfirmedOwner = "unconfirmed-owner": "The group that owns an API has not confirmed its ownership."
             => "Ask a member of the group to run `tidegate member transfer`.",
-        UnknownAccess = "unknown-access": "A page's access list or a plan's `excludedGroups` names a group or role that does not exist."
+        UnknownAccess = "unknown-access": "A page or plan is hidden from consumers, because it names a group or role that does not exist."
             => "Create it, or correct the name. Replace an ID from Gravitee with the name.",
         UnknownMember = "unknown-member": "A member is a user or group that does not exist."
             => "Create the user or group, and apply again.",
@@ -249,7 +221,6 @@ impl NoticeCode {
                 | Self::Default
                 | Self::NoEffect
                 | Self::NotEnforced
-                | Self::NotInherited
                 | Self::OptionalBlacklist
                 | Self::UnknownField
                 | Self::UnusedStep

@@ -9,11 +9,14 @@ use tidegate_model::{
     api::{ConditionMode, Step},
 };
 use tidegate_policy::{
-    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, PolicyKind as _, Protection,
-    RegisteredPolicy,
+    Chain, CompileContext, CompiledPolicy, CompiledStep, ConfigError, Phase, PolicyKind as _,
+    Protection, RegisteredPolicy,
 };
 
-use super::{config_errors::collect_errors, denial::denies_access, deny_only::restricted, safeguard::Safeguard};
+use super::{
+    config_errors::collect_errors, denial::denies_access, deny_only::restricted,
+    safeguard::Safeguard,
+};
 use crate::{
     configuration::normalized,
     kafka::{

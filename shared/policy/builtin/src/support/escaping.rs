@@ -14,7 +14,9 @@ pub(crate) fn configured(escape_values: bool, syntax: Escaping) -> Escaping {
 
 /// Returns the escaping for a body that is sent with these headers, given the step's `escapeValues`.
 pub(crate) fn for_headers(escape_values: bool, headers: &HeaderMap) -> Escaping {
-    let content_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok());
+    let content_type = headers
+        .get(CONTENT_TYPE)
+        .and_then(|value| value.to_str().ok());
     let syntax = content_type.map_or(Escaping::Detected, Escaping::of_media_type);
     configured(escape_values, syntax)
 }

@@ -13,7 +13,9 @@ fn request(content_type: Option<&str>, body: &str) -> Exchange {
     let request = &mut exchange.request;
     request.content.set(Bytes::copy_from_slice(body.as_bytes()));
     if let Some(content_type) = content_type {
-        request.headers.insert(CONTENT_TYPE, content_type.parse().unwrap());
+        request
+            .headers
+            .insert(CONTENT_TYPE, content_type.parse().unwrap());
     }
     exchange
 }
@@ -23,17 +25,47 @@ fn a_body_of_another_type_is_rejected() {
     let (object, element) = (r#"{"a":1}"#, "<a/>");
     for (policy, content_type, body, status) in [
         ("json-to-json", Some("text/plain"), object, Some(415)),
-        ("json-to-json", Some("text/plain; a=json"), object, Some(415)),
+        (
+            "json-to-json",
+            Some("text/plain; a=json"),
+            object,
+            Some(415),
+        ),
         ("json-to-json", None, object, Some(415)),
         ("json-to-json", Some("text/plain"), "", None),
         ("json-to-json", Some("application/hal+json"), object, None),
-        ("json-threat-protection", Some("text/plain"), object, Some(415)),
-        ("json-threat-protection", Some("text/xml"), object, Some(415)),
+        (
+            "json-threat-protection",
+            Some("text/plain"),
+            object,
+            Some(415),
+        ),
+        (
+            "json-threat-protection",
+            Some("text/xml"),
+            object,
+            Some(415),
+        ),
         ("json-threat-protection", Some("text/xml"), element, None),
         ("json-threat-protection", None, object, None),
-        ("xml-threat-protection", Some("text/plain"), element, Some(415)),
-        ("xml-threat-protection", Some("application/json"), element, Some(415)),
-        ("xml-threat-protection", Some("application/json"), object, None),
+        (
+            "xml-threat-protection",
+            Some("text/plain"),
+            element,
+            Some(415),
+        ),
+        (
+            "xml-threat-protection",
+            Some("application/json"),
+            element,
+            Some(415),
+        ),
+        (
+            "xml-threat-protection",
+            Some("application/json"),
+            object,
+            None,
+        ),
         ("xml-threat-protection", None, "", None),
     ] {
         let mut configuration = json!({"rejectOtherTypes": true});
@@ -51,12 +83,27 @@ fn a_body_of_another_type_is_rejected() {
 fn a_value_is_escaped_for_its_place() {
     use Escaping::{Detected, Form, Json, Xml};
     for (escaping, source, value, expected) in [
-        (Xml, "<a>{#V}</a>", "Smith & <b/>", "<a>Smith &amp; &lt;b/&gt;</a>"),
-        (Xml, "<a b=\"{#V}\"/>", "\" c=\"", "<a b=\"&quot; c=&quot;\"/>"),
+        (
+            Xml,
+            "<a>{#V}</a>",
+            "Smith & <b/>",
+            "<a>Smith &amp; &lt;b/&gt;</a>",
+        ),
+        (
+            Xml,
+            "<a b=\"{#V}\"/>",
+            "\" c=\"",
+            "<a b=\"&quot; c=&quot;\"/>",
+        ),
         (Xml, "<a>{#xmlEscape(#V)}</a>", "&", "<a>&amp;</a>"),
         (Xml, "{('<a>' + #V + '</a>')}", "&", "<a>&amp;</a>"),
         (Xml, "<![CDATA[{#V}]]>{#V}", "&", "<![CDATA[&]]>&amp;"),
-        (Xml, "<![CDATA[{#V}]]>", "]]>", "<![CDATA[]]>]]&gt;<![CDATA[]]>"),
+        (
+            Xml,
+            "<![CDATA[{#V}]]>",
+            "]]>",
+            "<![CDATA[]]>]]&gt;<![CDATA[]]>",
+        ),
         (Xml, "{#V}\n", "<a/>", "<a/>\n"),
         (Json, r#"["\"{#V}"]"#, r#"a","\"#, r#"["\"a\",\"\\"]"#),
         (Json, r#"["a", {#V}]"#, "[1]", r#"["a", [1]]"#),
@@ -77,8 +124,18 @@ fn a_value_is_escaped_for_its_place() {
 fn steps_escape_the_values_that_they_insert() {
     let specification = r#"[{"operation": "default", "spec": {"b": "{#request.jsonContent.a}"} }]"#;
     for (policy, field, template, expected) in [
-        ("rest-to-soap", "envelope", "<a>{#request.jsonContent.a}</a>", "<a>&lt;&quot;</a>"),
-        ("json-to-json", "specification", specification, r#"{"a":"<\"","b":"<\""}"#),
+        (
+            "rest-to-soap",
+            "envelope",
+            "<a>{#request.jsonContent.a}</a>",
+            "<a>&lt;&quot;</a>",
+        ),
+        (
+            "json-to-json",
+            "specification",
+            specification,
+            r#"{"a":"<\"","b":"<\""}"#,
+        ),
     ] {
         let configuration = json!({field: template, "escapeValues": true});
         let mut exchange = request(Some("application/json"), r#"{"a":"<\""}"#);

@@ -97,10 +97,10 @@ fn unknown_policies_block_deployment_only_when_enabled() {
         notices,
         [
             ("unknown-field", "flows[0].request[0].configuration.extra"),
-            ("unknown-policy", "flows[0].request[1].policy"),
-            ("unknown-policy", "flows[0].request[2].policy"),
+            ("undeployable", "flows[0].request[1].policy"),
+            ("undeployable", "flows[0].request[2].policy"),
             ("unused-step", "flows[0].response[0]"),
-            ("unknown-policy", "flows[1].request[0].policy"),
+            ("undeployable", "flows[1].request[0].policy"),
             ("unknown-field", "plans[1].security.configuration.a"),
         ]
     );

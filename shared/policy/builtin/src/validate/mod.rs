@@ -19,6 +19,7 @@ pub use expanded::{
     ExpandedCheck, SharedFlows, Verdict, avoidable_topics, check_alone, check_expanded,
     identifying_steps, listener_paths, selector_with_listener_path,
 };
+pub use expanded::{UnstatedCounter, unstated_counters};
 pub use flows::phases;
 pub use guards::Guards;
 pub use resources::resource_types;

@@ -78,8 +78,7 @@ pub struct ExchangeRequest {
 
 impl ExchangeRequest {
     /// The cause to record for a request that is denied because [its client is unknown](Self::is_client_unknown).
-    pub const UNKNOWN_CLIENT: &'static str =
-        "the client is unknown: a private peer sent X-Forwarded-For, and is not in --trusted-proxies";
+    pub const UNKNOWN_CLIENT: &'static str = "the client is unknown: a private peer sent X-Forwarded-For, and is not in --trusted-proxies";
 
     /// Creates a request for `target` below `context_path`, with defaults for everything else.
     #[must_use]

@@ -392,8 +392,14 @@ fn unknown_parent(position: usize, entry: &Value, page: &Page) -> Option<Notice>
         .filter_map(|field| Some((field, text(entry, field)?)));
     let (field, parent) = named.find(|(_, parent)| !["", "ROOT"].contains(parent))?;
     page.parent.is_empty().then(|| {
-        let message = format!("there is no folder {parent:?}, so the page is at the top, and is not published");
-        Notice::new(NoticeCode::UnknownParent, format!("{PAGES_FIELD}[{position}].{field}"), message)
+        let message = format!(
+            "there is no folder {parent:?}, so the page is at the top, and is not published"
+        );
+        Notice::new(
+            NoticeCode::UnknownParent,
+            format!("{PAGES_FIELD}[{position}].{field}"),
+            message,
+        )
     })
 }
 

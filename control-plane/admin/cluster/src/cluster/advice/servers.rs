@@ -73,14 +73,14 @@ pub(super) fn of_edge(edge: &PeerEdge) -> Vec<FindingCode> {
 fn code(setting: UnsafeSetting) -> Option<FindingCode> {
     Some(match setting {
         // Only edges of 0.4.0 report the last three.
-        UnsafeSetting::Unspecified
+        UnsafeSetting::AnyOidcUser
+        | UnsafeSetting::Unspecified
         | UnsafeSetting::AnyStoreFile
         | UnsafeSetting::AnyTokenServer
         | UnsafeSetting::AnySecret => return None,
         UnsafeSetting::AnyProxy => FindingCode::ProxiesUnrestricted,
         UnsafeSetting::NoForwardedHeaders => FindingCode::ForwardedHeadersMissing,
         UnsafeSetting::LinkLocal => FindingCode::LinkLocalAllowed,
-        UnsafeSetting::AnyOidcUser => FindingCode::OidcOpen,
         UnsafeSetting::NoPortalPort => FindingCode::PortalOnRestPort,
         UnsafeSetting::PlainConsole => FindingCode::ConsolePlaintext,
         UnsafeSetting::AdminTokenFile => FindingCode::AdminTokenOnNode,

@@ -48,8 +48,9 @@ impl ConvertedFile {
     /// Returns the text below its warnings, which are comments, for a reader who sees only the file.
     #[must_use]
     pub fn commented(&self) -> String {
-        let ends_comment =
-            |character: char| character.is_control() || matches!(character, '\u{2028}' | '\u{2029}');
+        let ends_comment = |character: char| {
+            character.is_control() || matches!(character, '\u{2028}' | '\u{2029}')
+        };
         let mut text = String::new();
         for warning in &self.warnings {
             text.push_str("# ");
@@ -122,7 +123,11 @@ spec:
             ("description: plain", "v2", "plain"),
             ("costCentre: 7", "v1", "costCentre"),
             ("failover: {enabled: true, maxRetrys: 3}", "v1", "maxRetrys"),
-            ("flows: [{request: [{policy: home-made}]}]", "v1", "home-made"),
+            (
+                "flows: [{request: [{policy: home-made}]}]",
+                "v1",
+                "home-made",
+            ),
             (r#""odd\nkind: Page": 1"#, "v1", "odd"),
         ] {
             let file = convert(addition, Unconvertible::Keep);

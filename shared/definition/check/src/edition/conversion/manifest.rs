@@ -12,11 +12,13 @@ use super::{edit::SPEC, ignored::remove_ignored, shorten::shorten};
 use crate::{
     edition::{
         audiences::confirm_any_audience,
+        counters::confirm_counters,
         defaults::write_defaults,
         file::parse_file,
-        inference::{fill, items_mut},
+        inference::{confirm_prefixes, fill, items_mut},
         manifest::read_unchecked,
         overrides::confirm_overrides,
+        tags::spell_out_tags,
     },
     open_access::unrestricted_keyless_plans,
 };
@@ -44,6 +46,10 @@ pub fn convert_to_v2(mut manifest: Value) -> Converted {
         write_old_defaults(*kind, &mut manifest[SPEC]);
         // An unused override is reported only once it differs from the configuration of its group.
         left_out.extend(without_ignored(&mut manifest, spec.shape));
+        if let Ok(document) = read_unchecked(manifest.clone()) {
+            confirm_counters(&document, &mut manifest[SPEC]);
+        }
+        confirm_prefixes(&mut manifest[SPEC]);
         manifest[API_VERSION] = Edition::V2.api_version().into();
         confirm_overrides(&mut manifest[SPEC]);
         confirm_any_audience(&mut manifest[SPEC]);
@@ -52,6 +58,7 @@ pub fn convert_to_v2(mut manifest: Value) -> Converted {
         confirm_overrides(&mut manifest[SPEC]);
         confirm_open_paths(&mut manifest);
     }
+    spell_out_tags(&mut manifest);
     let violations = parse_file("", manifest.to_string().as_bytes()).violations;
     Converted {
         manifest,

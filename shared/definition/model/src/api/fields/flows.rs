@@ -13,6 +13,7 @@ use crate::{
         Shape::{Any, List, Map, Plugin, Scalar, Text, Words},
         TEXTS, choice, flag, object,
     },
+    tags::TagMatch,
 };
 
 object! {
@@ -43,6 +44,8 @@ object! {
         interact: List(&step::SHAPE),
         /// Sharding tags, which select the edges that run the flow.
         tags: TEXTS.applies(&[IN_ORGANIZATION]),
+        /// Whether an edge needs `any` or `all` of several `tags`. In `tidegate/v2`, write `tags: {any: [eu, us]}` or `tags: {all: [internal, eu]}`.
+        tagMatch: choice::<TagMatch>().since(9),
     }
 
     selector {

@@ -15,4 +15,7 @@ mod step_conditions;
 pub(crate) use self::{
     ai::*, brokers::*, connections::*, endpoints::*, flows::*, listeners::*, root::*, services::*,
 };
-pub use self::{services::HTTP_DYNAMIC_PROPERTIES, step_conditions::{POLICY_CONDITIONS, depends_on_client_values}};
+pub use self::{
+    services::HTTP_DYNAMIC_PROPERTIES,
+    step_conditions::{POLICY_CONDITIONS, depends_on_client_values},
+};

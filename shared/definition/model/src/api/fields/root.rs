@@ -5,10 +5,14 @@ use super::{
         CALLS_ENDPOINTS, CHECKS_CREDENTIALS, IN_HTTP_PROXIES, IN_MESSAGE_APIS, LOGS_SOMETHING,
         NOT_IN_TCP, OVER_HTTP, REPEATS_WRITES,
     },
-    flow, group, listener, property_service, traffic_split,
+    flow, group, listener, property_service,
+    step_conditions::READS_CLIENT_VALUES,
+    traffic_split,
 };
 use crate::{
-    api::{ApiKind, FlowMode, OnExpressionError, PlanMode, PlanStatus, SecurityKind},
+    api::{
+        ApiKind, ConditionMode, FlowMode, OnExpressionError, PlanMode, PlanStatus, SecurityKind,
+    },
     schema::{
         Applies::{Enabled, Never, Unless, With},
         DefaultValue, Registry,
@@ -31,7 +35,7 @@ object! {
         /// The name. A manifest has it in `metadata.name`.
         name: Text,
         /// `proxy` forwards HTTP or TCP, `message` connects HTTP clients to a broker, and `native` serves Kafka clients.
-        /// In `tidegate/v2` that can also be written `kafka`.
+        /// That can also be written `kafka`.
         /// `llm-proxy` and `mcp-proxy` serve language models and MCP servers. The type cannot change.
         r#type: one_of::<ApiKind>().required(),
         /// The version of the API, as free text.
@@ -117,7 +121,7 @@ object! {
         status: choice::<PlanStatus>().in_v2(DefaultValue::Text("published")),
         /// Announces to the clients of this plan that it is being retired. If the API has dates too, the earlier ones are sent.
         deprecation: deprecation::SHAPE.applies(&[OVER_HTTP, Unless("mode", &["push"])]),
-        /// Whether a subscription is accepted at once, or waits for approval.
+        /// With `auto` a subscription is accepted at once, and with `manual` it waits for approval. By default, only a consumer's request waits.
         validation: Words(&["auto", "manual"]),
         /// The paths to which the plan applies, each with those below it, such as `/health`. They follow the API's path.
         paths: texts(&["/"]).since(8),
@@ -127,6 +131,8 @@ object! {
         selectionRule: Text.applies(&[NOT_IN_TCP, Unless("mode", &["push"])]),
         /// With `fail`, the request fails if `selectionRule` cannot be evaluated. Otherwise the next plan is tried.
         onExpressionError: choice::<OnExpressionError>().in_v2(DefaultValue::Text("fail")).applies(&[With("selectionRule", &[])]),
+        /// With `safe`, a missing value neither selects the plan nor fails the request. With `gravitee`, it is null, and using it fails.
+        conditionMode: choice::<ConditionMode>().safe_default(DefaultValue::Text("safe")).applies(&[With("selectionRule", &[])]).v2_when(&[READS_CLIENT_VALUES]).since(9),
         /// The policies for the clients of this plan.
         flows: List(&flow::SHAPE).applies(&[NOT_IN_TCP]),
         /// Sharding tags, which select the edges that serve the plan.
@@ -228,7 +234,7 @@ object! {
         /// Whether each subscription has its own circuit, instead of one for the API.
         perSubscription: flag(true),
         /// Whether a request whose method is not idempotent is retried only if it was never sent.
-        idempotentOnly: flag(false).in_v2(DefaultValue::Flag(true)).v2_when(&[REPEATS_WRITES]),
+        idempotentOnly: flag(false).safe_default(DefaultValue::Flag(true)).v2_when(&[REPEATS_WRITES]),
     }
 
     analytics {

@@ -4,8 +4,8 @@ use http::StatusCode;
 use tidegate_expression::{Text, Value};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    Declaration, Exchange, ExchangeRequest, Failure, Location, Phase, PolicyKind, Progress, Protection,
-    Requirements, Services,
+    Declaration, Exchange, ExchangeRequest, Failure, Location, Phase, PolicyKind, Progress,
+    Protection, Requirements, Services,
 };
 
 use super::config::{GeoRule, GeoRuleKind, GeoipFilteringConfig};

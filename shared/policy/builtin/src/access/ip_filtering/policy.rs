@@ -5,11 +5,11 @@ use std::net::{IpAddr, SocketAddr};
 
 use http::{HeaderName, StatusCode};
 use tidegate_expression::Template;
-use tidegate_model::{Notice, NoticeCode};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity};
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    Declaration, Exchange, ExchangeRequest, Failure, Outcome, Phase, Placement, PolicyKind, Progress, Protection,
-    Services, StepReport,
+    Declaration, Exchange, ExchangeRequest, Failure, Outcome, Phase, Placement, PolicyKind,
+    Progress, Protection, Services, StepReport,
 };
 
 use super::config::{IpFilteringConfig, IpVersion};
@@ -34,7 +34,10 @@ impl PolicyKind for IpFiltering {
         protection: Protection::Access,
         caller: CallerUse::UsesAddress,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_placement)];
+    const CHECKS: &'static [Check<Self::Config>] = &[
+        Check::Placement(check_placement),
+        Check::Deployment(ambiguous_ranges),
+    ];
     type Config = IpFilteringConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -63,6 +66,27 @@ impl PolicyKind for IpFiltering {
     }
 }
 
+/// Inclusive ranges deny more in the blacklist, but allow more in the whitelist, so with both lists neither default is safe.
+fn ambiguous_ranges(config: &IpFilteringConfig) -> Vec<ConfigError> {
+    let is_ipv4_range = |entry: &str| {
+        entry.trim().split_once('/').is_some_and(|(address, bits)| {
+            address.parse::<IpAddr>().is_ok_and(|ip| ip.is_ipv4())
+                && bits.parse::<u8>().is_ok_and(|bits| bits < 31)
+        })
+    };
+    let mut denied = config.blacklist_ips.iter().flat_map(|list| list.split(','));
+    let is_ambiguous = config.is_inclusive_host_count.is_none()
+        && config
+            .whitelist_ips
+            .iter()
+            .any(|entry| !entry.trim().is_empty())
+        && denied.any(is_ipv4_range);
+    let expected = "true, to include the first and last address of each range in both lists, or false, to include them in neither";
+    Vec::from_iter(
+        is_ambiguous.then(|| ConfigError::new("isInclusiveHostCount", "nothing", expected)),
+    )
+}
+
 fn check_placement(config: &IpFilteringConfig, _: &Placement<'_>, report: &mut StepReport) {
     let is_blank = |list: &[String]| {
         list.iter()
@@ -72,7 +96,8 @@ fn check_placement(config: &IpFilteringConfig, _: &Placement<'_>, report: &mut S
     let is_blacklist = config.whitelist_ips.is_empty() && !is_blank(&config.blacklist_ips);
     if is_blank(&config.whitelist_ips) && !is_blacklist {
         let message = "the list has no address, so it allows every client";
-        let notice = Notice::new(NoticeCode::NoEffect, "configuration.whitelistIps", message);
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.whitelistIps", message)
+            .with_severity(NoticeSeverity::BlockerInGuard);
         report
             .notices
             .push(notice.with_remedy("List the addresses."));

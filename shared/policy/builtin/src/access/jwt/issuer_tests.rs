@@ -130,9 +130,15 @@ fn a_token_must_match_a_rule_with_a_verified_claim() {
     for (claims, expected) in [
         (json!({"email": "Ada@a.test", "email_verified": true}), true),
         (json!({"email": "ada@a.test", "xms_edov": "1"}), true),
-        (json!({"email": "ada@a.test", "email_verified": false}), false),
+        (
+            json!({"email": "ada@a.test", "email_verified": false}),
+            false,
+        ),
         (json!({"email": "ada@a.test"}), false),
-        (json!({"email": "bob@a.test", "email_verified": true}), false),
+        (
+            json!({"email": "bob@a.test", "email_verified": true}),
+            false,
+        ),
         (json!({"realm": {"roles": ["guest", "staff"]}}), true),
         (json!({"hd": "a.test"}), true),
         (json!({"hd": null}), false),

@@ -27,6 +27,10 @@ pub struct OAuth2Config {
     #[schemars(with = "Option<Vec<String>>")]
     #[schemars(extend("x-since" = 9))]
     pub audiences: Vec<String>,
+    /// Whether tokens for any audience are accepted, instead of `audiences`.
+    #[serde(default)]
+    #[schemars(extend("x-since" = 9, "x-access-neutral" = true))]
+    pub any_audience: Option<bool>,
     /// Name of the cache resource that stores introspection results until the tokens expire.
     #[serde(default)]
     #[schemars(extend("x-access-neutral" = true))]
@@ -62,5 +66,13 @@ impl OAuth2Config {
     /// Fails on the first invalid field.
     pub fn parse(configuration: &Value) -> Result<Self, ConfigError> {
         read(configuration)
+    }
+
+    /// Returns whether neither an audience nor a scope ties a token to this API, and no field says that this is meant.
+    #[must_use]
+    pub fn ignores_audience(&self) -> bool {
+        let checks_scopes =
+            self.check_required_scopes == Some(true) && !self.required_scopes.is_empty();
+        !checks_scopes && self.audiences.is_empty() && self.any_audience != Some(true)
     }
 }

@@ -155,8 +155,8 @@ fn client_secret(
 }
 
 fn missing_rule(config: &OidcLoginConfig) -> Vec<ConfigError> {
-    let is_open =
-        public_issuers::is_public(&config.issuer) && config.allow.as_ref().is_none_or(Vec::is_empty);
+    let is_open = public_issuers::is_public(&config.issuer)
+        && config.allow.as_ref().is_none_or(Vec::is_empty);
     Vec::from_iter(is_open.then(public_issuers::missing_rule))
 }
 

@@ -25,9 +25,11 @@ pub(super) fn check(config: &KafkaAclConfig, placement: &Placement<'_>, report: 
                 .notices
                 .extend(broker_name(resource, &mappings).map(|name| {
                     let message = format!("an earlier step has renamed this topic to {name:?}");
-                    Notice::new(NoticeCode::NeverMatches, &path, message).with_severity(NoticeSeverity::Warning).with_remedy(
-                        "Put `kafka-acl` before `kafka-topic-mapping`, or write that name.",
-                    )
+                    Notice::new(NoticeCode::NeverMatches, &path, message)
+                        .with_severity(NoticeSeverity::Warning)
+                        .with_remedy(
+                            "Put `kafka-acl` before `kafka-topic-mapping`, or write that name.",
+                        )
                 }));
         }
     }

@@ -63,7 +63,8 @@ fn check(config: &KafkaRecordEncryptionConfig, placement: &Placement<'_>, report
         [_, _, _, .., "keys", _]
     ) {
         let message = "this looks like a path of Vault's API, and not like /PROVIDER/MOUNT/NAME";
-        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.key", message).with_severity(NoticeSeverity::Warning);
+        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.key", message)
+            .with_severity(NoticeSeverity::Warning);
         report
             .notices
             .push(notice.with_remedy("Remove `/keys`, unless it is part of the mount."));

@@ -70,7 +70,8 @@ fn check_placement(
     let mut texts: Vec<&str> = entries.map(|entry| entry.client_address.as_str()).collect();
     if texts.is_empty() {
         let message = "the lists have no address, so they allow every client";
-        let notice = Notice::new(NoticeCode::NoEffect, "configuration.whitelist", message).with_severity(NoticeSeverity::BlockerInGuard);
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.whitelist", message)
+            .with_severity(NoticeSeverity::BlockerInGuard);
         report
             .notices
             .push(notice.with_remedy("List the addresses."));
@@ -81,11 +82,9 @@ fn check_placement(
     texts.push(placement.condition);
     let reads_client = |text: &&str| CLIENT_VALUES.iter().any(|name| text.contains(name));
     if texts.iter().any(reads_client) {
-        let message = "an expression reads the client's identity, but an API's `entrypointConnect` runs before authentication";
-        let notice = Notice::new(NoticeCode::UnknownCaller, "policy", message);
-        report
-            .notices
-            .push(notice.with_remedy("Move the step to `connect`."));
+        report.unmet = Some(
+            "this step in `connect`: it reads the client's identity, and `entrypointConnect` runs before authentication",
+        );
     }
 }
 

@@ -86,6 +86,7 @@ fn limit_in_whole_units(config: &CostRatelimitConfig) -> Vec<ConfigError> {
     };
     let amount = Millionths(limit.unsigned_abs());
     let found = format!("{limit}, which is a budget of {amount}");
-    let expected = format!("at least {PLAUSIBLE_LIMIT_MIN} millionths: write {limit}000000 for {limit}.00");
+    let expected =
+        format!("at least {PLAUSIBLE_LIMIT_MIN} millionths: write {limit}000000 for {limit}.00");
     vec![ConfigError::new("rate.limit", found, expected)]
 }

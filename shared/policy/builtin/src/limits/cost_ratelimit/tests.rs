@@ -43,11 +43,17 @@ fn a_limit_in_whole_units_is_not_deployed() {
 fn server_tools_are_forbidden_unless_they_are_limited_or_estimated() {
     for (mut settings, expected) in [
         (json!({"estimateServerTools": false}), Some(0)),
-        (json!({"estimateServerTools": false, "maxServerToolCalls": 2}), Some(2)),
+        (
+            json!({"estimateServerTools": false, "maxServerToolCalls": 2}),
+            Some(2),
+        ),
         (json!({"estimateServerTools": true}), None),
     ] {
         settings["rate"] = json!({"limit": 10_000});
         let config: CostRatelimitConfig = serde_json::from_value(settings).unwrap();
-        assert_eq!(TokenRatelimitConfig::from(config).server_tool_calls(), expected);
+        assert_eq!(
+            TokenRatelimitConfig::from(config).server_tool_calls(),
+            expected
+        );
     }
 }

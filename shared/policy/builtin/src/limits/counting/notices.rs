@@ -2,20 +2,7 @@
 
 use tidegate_policy::{CallerUse, StepReport};
 
-use super::{OnUnreachable, Per, SharingConfig, SharingMode, WindowConfig};
-
-impl SharingConfig {
-    /// Returns whether all edges together never exceed the limit.
-    pub(crate) fn is_strict(&self) -> bool {
-        !self.is_async
-            && matches!(
-                self.mode.unwrap_or_default(),
-                SharingMode::Lease | SharingMode::Exact
-            )
-            && OnUnreachable::resolve(self.on_unreachable, self.error_strategy)
-                == OnUnreachable::Closed
-    }
-}
+use super::{Per, WindowConfig};
 
 impl<U: Default> WindowConfig<U> {
     /// Reports how the counter's key depends on the subscription.

@@ -4,8 +4,8 @@ use http::StatusCode;
 use tidegate_expression::Text;
 use tidegate_policy::{
     ApiTypes, AsyncPolicy, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError,
-    CostEstimate, Decision, Declaration, Exchange, Failure, Outcome, Phase, PolicyKind,
-    Progress, Protection, Services, StatedLimit,
+    CostEstimate, Decision, Declaration, Exchange, Failure, Outcome, Phase, PolicyKind, Progress,
+    Protection, Services, StatedLimit,
 };
 
 use super::{config::GraphqlRatelimitConfig, cost::CostError, request::GraphqlRequest};
@@ -47,8 +47,7 @@ impl PolicyKind for GraphqlRatelimit {
         protection: Protection::Limit,
         caller: CallerUse::NeedsSubscription,
     };
-    const CHECKS: &'static [Check<Self::Config>] =
-        &[Check::Limits(limits)];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Limits(limits)];
     type Config = GraphqlRatelimitConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {

@@ -17,7 +17,7 @@ use super::{
     routes::check_routes,
 };
 use crate::limits::counting::{
-    Allowance, CompiledLimit, LimitHeaders, Per, PeriodUnit as _, PolicyLabels, WeightedRequest,
+    Allowance, CompiledLimit, LimitHeaders, PeriodUnit as _, PolicyLabels, WeightedRequest,
 };
 
 /// The maximum output where neither the request, the step nor the model states one.
@@ -28,8 +28,6 @@ const OUTPUT_TOKENS_MIN: u64 = 16;
 const CONTEXT_TOKENS: u64 = 200_000;
 /// Running calls may return a part of their reservations long before the period ends.
 const RETRY_AFTER_S_MAX: u64 = 10;
-/// The values in expressions that change with a new subscription or application.
-const RENEWABLE_VALUES: [&str; 4] = ["subscription", "application", "user-id", "api-key"];
 
 /// What differs between the policies that set budgets.
 #[derive(Debug)]
@@ -62,13 +60,7 @@ impl BudgetKind {
     ) {
         config.rate.check(report);
         check_routes(placement, report);
-        let key = config.rate.key.as_deref().unwrap_or_default();
-        report.budget = Some(BudgetInfo {
-            unit: self.unit,
-            is_renewable: (config.rate.per == Per::Subscription
-                && (!config.rate.use_key_only || key.trim().is_empty()))
-                || (key.contains('#') && RENEWABLE_VALUES.iter().any(|name| key.contains(name))),
-        });
+        report.budget = Some(BudgetInfo { unit: self.unit });
     }
 }
 

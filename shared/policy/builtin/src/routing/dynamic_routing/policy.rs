@@ -92,7 +92,8 @@ fn check_placement(
         let message = "a path that matches no rule gets 400, not the API's backend";
         let remedy =
             "Use flows with a `target`, or give this flow a selector for the paths of the rules.";
-        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.rules", message).with_severity(NoticeSeverity::Warning);
+        let notice = Notice::new(NoticeCode::NeverMatches, "configuration.rules", message)
+            .with_severity(NoticeSeverity::Warning);
         report.notices.push(notice.with_remedy(remedy));
     }
 }

@@ -78,7 +78,9 @@ fn a_long_number_keeps_its_digits() {
     exchange.request = ExchangeRequest::new(Method::POST, target, Arc::from("/shop/"));
     let body = r#"{"page": 12345678901234567890123}"#;
     exchange.request.content.set(body.into());
-    let configuration = example("json-soap").to_string().replace("getItems", "addItems");
+    let configuration = example("json-soap")
+        .to_string()
+        .replace("getItems", "addItems");
     let configuration = serde_json::from_str(&configuration).unwrap();
     assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
     let envelope = String::from_utf8_lossy(exchange.request.content.bytes().unwrap());

@@ -8,10 +8,7 @@ use tidegate_policy::{
 };
 
 use super::config::TransformQueryparamsConfig;
-use crate::support::{
-    caller_value::CallerValue,
-    failures::internal_error,
-};
+use crate::support::{caller_value::CallerValue, failures::internal_error};
 
 /// Characters to escape in a value, which would terminate the query or start another parameter.
 const VALUE: &AsciiSet = &CONTROLS

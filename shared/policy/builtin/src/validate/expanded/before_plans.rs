@@ -30,7 +30,10 @@ pub(in crate::validate) fn steps_without_caller(organization: &Organization) -> 
             violations.push(Violation::with_reason(&placed.path, &reason, expected));
         }
         may_have_user |= report.computes_attribute_name
-            || matches!(report.caller, CallerUse::Establishes | CallerUse::EstablishesUnnamed)
+            || matches!(
+                report.caller,
+                CallerUse::Establishes | CallerUse::EstablishesUnnamed
+            )
             || policy.declaration().protection == Protection::Custom
             || configuration.get("attributes").is_some();
     }
@@ -43,15 +46,15 @@ fn unmet(step: &Step, report: &StepReport, may_have_user: bool) -> Option<&'stat
         VALUES_OF_PLANS.iter().any(|name| text.contains(name))
     };
     match report.caller {
-        CallerUse::NeedsSubscription => {
-            Some("a limit with `per: address`, `per: api` or a `key`, or this step in a plan or an API")
-        }
+        CallerUse::NeedsSubscription => Some(
+            "a limit with `per: address`, `per: api` or a `key`, or this step in a plan or an API",
+        ),
         CallerUse::NeedsUser if !may_have_user => {
             Some("an earlier step that authenticates the user, or this step in a plan or an API")
         }
-        _ if report.protection.is_protective() && reads_plan() => {
-            Some("no plan, subscription or application in its expressions, or this step in a plan or an API")
-        }
+        _ if report.protection.is_protective() && reads_plan() => Some(
+            "no plan, subscription or application in its expressions, or this step in a plan or an API",
+        ),
         _ => None,
     }
 }

@@ -15,7 +15,9 @@ pub(super) fn missing_price(api: &Api, may_exclude_models: bool) -> Option<Strin
     for (_, endpoint) in &api.llm_endpoints() {
         for (name, model) in &endpoint.models {
             if let Some(price) = lacking(endpoint.provider, model, may_exclude_models) {
-                return Some(format!("{price} for the model {name:?}, or a budget of tokens"));
+                return Some(format!(
+                    "{price} for the model {name:?}, or a budget of tokens"
+                ));
             }
         }
     }

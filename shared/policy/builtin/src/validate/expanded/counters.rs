@@ -72,7 +72,10 @@ impl Limit {
                 field,
                 per: window.per.name(),
                 limit: window.limit.filter(|limit| *limit > 0),
-                period: window.period_time.filter(|time| *time > 0).or(default_period),
+                period: window
+                    .period_time
+                    .filter(|time| *time > 0)
+                    .or(default_period),
                 unit: window.period_time_unit.unwrap_or_default().name(),
             },
             is_per_subscription: window.per == Per::Subscription && !window.use_key_only,
@@ -109,7 +112,9 @@ pub fn unstated_counters(api: &Api) -> Vec<UnstatedCounter> {
     for (counter, plan, window) in without_key {
         // The API's own steps run under every plan, and count with that plan's.
         let is_shared = match plan {
-            Some(_) => step_counts[&(counter, plan)] > 1 || step_counts.contains_key(&(counter, None)),
+            Some(_) => {
+                step_counts[&(counter, plan)] > 1 || step_counts.contains_key(&(counter, None))
+            }
             None => total_counts[&counter] > 1,
         };
         if is_shared {
@@ -121,7 +126,8 @@ pub fn unstated_counters(api: &Api) -> Vec<UnstatedCounter> {
 
 fn shared_with_another(window: &str) -> UnstatedCounter {
     let reason = "no key, so it shares its counter with another step of the same period";
-    let expected = "a `key` of its own, such as its path, or the same `key` in the steps that count together";
+    let expected =
+        "a `key` of its own, such as its path, or the same `key` in the steps that count together";
     UnstatedCounter {
         violation: Violation::with_reason(format!("{window}.key"), reason, expected),
         value: "shared",

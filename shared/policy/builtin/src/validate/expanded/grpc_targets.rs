@@ -17,8 +17,10 @@ pub(super) fn has_only_http1(api: &Api) -> bool {
 }
 
 fn is_http1(endpoint: &Endpoint, group: &EndpointGroup) -> bool {
-    endpoint.http_configuration(group).is_ok_and(|configuration| {
-        configuration.target.starts_with("http")
-            && matches!(configuration.http.version, HttpVersion::Http1)
-    })
+    endpoint
+        .http_configuration(group)
+        .is_ok_and(|configuration| {
+            configuration.target.starts_with("http")
+                && matches!(configuration.http.version, HttpVersion::Http1)
+        })
 }

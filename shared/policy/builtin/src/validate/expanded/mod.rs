@@ -4,12 +4,13 @@
 //! the findings. A rule therefore holds for a step wherever it is written.
 
 mod audience;
-mod comparisons;
+mod before_plans;
 mod budgets;
-mod conditions;
+mod comparisons;
 mod counters;
 mod decoding;
 mod encryption;
+mod grpc_targets;
 mod llm_plans;
 mod organization;
 mod overrides;
@@ -24,6 +25,8 @@ mod tool_calls;
 mod unnamed_callers;
 mod verdict;
 
+pub(super) use before_plans::steps_without_caller;
+pub use counters::{UnstatedCounter, unstated_counters};
 pub use organization::{listener_paths, selector_with_listener_path};
 pub use renamings::avoidable_topics;
 pub use steps::SharedFlows;

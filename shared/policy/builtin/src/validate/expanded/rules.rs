@@ -14,7 +14,6 @@ use tidegate_policy::{ApiTypes, BudgetUnit, Phase, Placement, PolicyKind as _};
 
 use super::{
     budgets::missing_price,
-    conditions::failing_step_conditions,
     decoding::Decoding,
     grpc_targets::{NEEDS_GRPC, has_only_http1},
     steps::{Owner, PlacedStep, enabled},
@@ -55,8 +54,6 @@ pub(super) struct StepFindings {
     /// What is expected instead, if the step cannot work in its place.
     pub(super) unmet: Option<String>,
     pub(super) notices: Vec<Notice>,
-    /// Whether skipping the step would open the API.
-    pub(super) is_protective: bool,
 }
 
 impl<'a> Rules<'a> {
@@ -86,7 +83,9 @@ impl<'a> Rules<'a> {
         }
         let listeners = api.into_iter().flat_map(|api| &api.listeners);
         let mcp = api.and_then(Api::mcp);
-        let mut references = steps.iter().filter_map(|placed| placed.step.shared_policy_group());
+        let mut references = steps
+            .iter()
+            .filter_map(|placed| placed.step.shared_policy_group());
         let may_exclude_models = flows_by_policy.contains_key(LlmAcl::NAME)
             || references.any(|name| groups.find(name).is_none());
         let lacks_grpc_target =
@@ -134,7 +133,9 @@ impl<'a> Rules<'a> {
         let runs = declaration.phases.contains(&placed.phase);
         let wrong_type = self.wrong_type(declaration.api_types, runs);
         if wrong_type.is_some() || !runs {
-            found.unmet = wrong_type.filter(|_| !takes_any_type(placed)).map(str::to_owned);
+            found.unmet = wrong_type
+                .filter(|_| !takes_any_type(placed))
+                .map(str::to_owned);
             return found;
         }
         let placement = self.placement(placed);
@@ -154,7 +155,10 @@ impl<'a> Rules<'a> {
         if let Some(part) = report.decodes {
             self.decoding.add(placed, part);
         }
-        if report.budget.is_some_and(|budget| budget.unit == BudgetUnit::Money) {
+        if report
+            .budget
+            .is_some_and(|budget| budget.unit == BudgetUnit::Money)
+        {
             found.unmet = found.unmet.or_else(|| self.missing_price.clone());
         }
         // The organisation's step is meant for those of its APIs that speak gRPC.
@@ -165,15 +169,6 @@ impl<'a> Rules<'a> {
             found
                 .notices
                 .extend(skipped_for_tools(placed, &configuration, path));
-        }
-        // A Kafka step is never skipped because its condition fails.
-        found.is_protective = report.protection.is_protective()
-            && !matches!(
-                (declaration.api_types, self.api),
-                (ApiTypes::Kafka, _) | (_, Some(ApiKind::Native))
-            );
-        if found.is_protective {
-            found.notices.extend(failing_step_conditions(placed));
         }
         found
     }

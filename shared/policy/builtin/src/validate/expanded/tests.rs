@@ -95,10 +95,10 @@ fn a_step_has_the_same_findings_inline_and_in_a_group() {
         ("llm-proxy", all, &none, &shadow, blocked),
         ("llm-proxy", all, &none, &cache(""), blocked),
         ("llm-proxy", all, &none, &cache("{#request.content}"), ""),
-        ("proxy", all, &path("/admin"), &login, "unserved-login-path"),
+        ("proxy", all, &path("/admin"), &login, blocked),
         ("proxy", all, &path("/:any"), &login, ""),
-        ("proxy", all, &none, &conditional, "condition-can-fail"),
-        ("proxy", all, &condition, &filter, "condition-can-fail"),
+        ("proxy", all, &none, &conditional, ""),
+        ("proxy", all, &condition, &filter, ""),
         ("proxy", all, &condition, &latency, ""),
     ] {
         let with = |step: &Value| {
@@ -154,8 +154,14 @@ fn a_budget_of_money_needs_the_prices_of_its_models() {
     check_budget("token-ratelimit", &json!({"inputPrice": null}), "");
     for (model, expected) in [
         (json!({}), ""),
-        (json!({"inputPrice": null}), "`inputPrice` and `outputPrice`"),
-        (json!({"outputPrice": null}), "`inputPrice` and `outputPrice`"),
+        (
+            json!({"inputPrice": null}),
+            "`inputPrice` and `outputPrice`",
+        ),
+        (
+            json!({"outputPrice": null}),
+            "`inputPrice` and `outputPrice`",
+        ),
         (json!({"cacheWritePrice": null}), "`cacheWritePrice`"),
         (json!({"inputPrice": 1.25e-6}), "prices of a million tokens"),
     ] {
@@ -205,11 +211,8 @@ fn a_finding_in_a_group_points_at_the_step_that_names_it() {
         &api("proxy", "default", &flows),
         &step("oauth2", &json!({"oauthResource": "gone"})),
     );
-    assert_eq!(codes(&found), "missing-resource condition-can-fail");
-    assert_eq!(
-        [&found[0].path, &found[1].path],
-        ["flows[0].request[0]", "flows[0].request[0].condition"]
-    );
+    assert_eq!(codes(&found), "missing-resource");
+    assert_eq!(found[0].path, "flows[0].request[0]");
     assert!(
         found[0]
             .message
@@ -298,13 +301,12 @@ fn the_configuration_and_the_condition_decide_on_a_warning() {
         "{#request.pathInfo.startsWith('/admin')}",
         "{#request.pathInfo != '/public'}",
     );
-    let callout = |exits| json!({"method": "GET", "url": "http://b", "exitOnError": exits});
     for (policy, configuration, condition, expected) in [
         (
             "oidc-login",
             json!({"logoutPath": "/admin/out"}),
             admin,
-            "unserved-login-path",
+            "misplaced-step",
         ),
         ("oidc-login", json!({}), private, ""),
         (
@@ -313,20 +315,6 @@ fn the_configuration_and_the_condition_decide_on_a_warning() {
             "",
             "unused-step",
         ),
-        (
-            "policy-http-callout",
-            callout(true),
-            CAN_FAIL,
-            "condition-can-fail",
-        ),
-        ("policy-http-callout", callout(false), CAN_FAIL, ""),
-        (
-            "mock",
-            json!({"status": "403"}),
-            CAN_FAIL,
-            "condition-can-fail",
-        ),
-        ("mock", json!({"status": "200"}), CAN_FAIL, ""),
     ] {
         let step =
             json!({"policy": policy, "configuration": configuration, "condition": condition});
@@ -334,29 +322,13 @@ fn the_configuration_and_the_condition_decide_on_a_warning() {
             &api("proxy", "default", &json!([{"request": [step]}])),
             SharedFlows::NONE,
         );
-        assert_eq!(codes(&found.own.notices), expected, "{step}");
+        assert_eq!(codes(&found.own.into_warnings()), expected, "{step}");
     }
 }
 
 #[test]
 fn a_step_that_leaves_a_way_around_it_gets_a_warning() {
-    let claim = json!([{"name": "user", "value": "{#context.attributes['user']}", "appendToExistingArray": true}]);
-    let headers = |list: &str| step("transform-headers", &json!({list: claim}));
-    let mut conditional = headers("addHeaders");
-    conditional["condition"] = json!("{#context.attributes['user'] != null}");
-    let removal = step("transform-headers", &json!({"removeHeaders": ["User"]}));
     for (steps, expected) in [
-        (vec![headers("addHeaders")], ""),
-        (vec![headers("appendHeaders")], "client-value-kept"),
-        (vec![conditional.clone()], "client-value-kept"),
-        (vec![removal, conditional], ""),
-        (
-            vec![step(
-                "transform-queryparams",
-                &json!({"addQueryParameters": claim}),
-            )],
-            "client-value-kept",
-        ),
         (
             vec![step("javascript", &json!({"onResponseScript": "0"}))],
             "unused-step",
@@ -582,45 +554,6 @@ fn with_plans(mode: &str, plans: &Value, flows: &Value) -> Api {
         "listeners": [{"type": "http", "paths": [{"path": "/a"}], "entrypoints": [{"type": "llm-proxy"}]}],
         "flowExecution": {"mode": mode}, "flows": flows,
     })).unwrap()
-}
-
-#[test]
-fn a_budget_that_a_new_subscription_renews_is_reported() {
-    let own = step("token-ratelimit", &json!({"rate": {"limit": 1}}));
-    let keyed = |key: &str| {
-        step(
-            "token-ratelimit",
-            &json!({"rate": {"limit": 1, "key": key, "useKeyOnly": true}}),
-        )
-    };
-    let (cap, renewable) = (keyed("{#api.id}"), "budget-renewable");
-    for (security, validation, other, expected) in [
-        ("api-key", None, &own, renewable),
-        (
-            "api-key",
-            Some("auto"),
-            &keyed("{#subscription.id}"),
-            renewable,
-        ),
-        ("api-key", Some("MANUAL"), &own, ""),
-        ("api-key", None, &cap, ""),
-        ("key-less", None, &own, ""),
-    ] {
-        let plans =
-            json!([{"name": "p", "security": {"type": security}, "validation": validation}]);
-        let with = |step: &Value| with_plans("default", &plans, &json!([{"request": [own, step]}]));
-        let alone = |api: &Api| codes(&check_expanded(api, SharedFlows::NONE).own.notices);
-        let grouped = with(&json!({"sharedPolicyGroupRef": {"name": "g"}}));
-        assert_eq!(
-            [
-                alone(&with(other)),
-                codes(&through_group(&grouped, other)),
-                alone(&grouped)
-            ],
-            [expected, expected, ""],
-            "{plans} {other}"
-        );
-    }
 }
 
 #[test]

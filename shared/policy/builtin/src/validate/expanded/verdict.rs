@@ -9,8 +9,7 @@ use tidegate_model::{
 use super::{
     audience,
     comparisons::{self, constant_comparisons, constant_selections},
-    conditions::{failing_flow_condition, failing_step_conditions},
-    counters, encryption, llm_plans,
+    encryption, llm_plans,
     organization::unprotected,
     overrides::unchecked_methods,
     record_steps::{self, RecordStep},
@@ -20,7 +19,8 @@ use super::{
     unnamed_callers,
 };
 use crate::{
-    configuration::normalized, routing::shared_policy_group::NoGroups,
+    configuration::normalized,
+    routing::shared_policy_group::NoGroups,
     validate::{flows::is_guard, resources::find_missing},
 };
 
@@ -72,7 +72,6 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         .retain(|found| !checked.own.undeployable.contains(found));
     checked.own.warn(audience::in_selection_rules(api));
     checked.own.warn(constant_selections(api));
-    checked.own.warn(counters::check(api, &steps));
     checked.own.warn(unchecked_methods(&[], &steps, &NoGroups));
     checked.own.warn(llm_plans::check(api, &NoGroups));
     checked.shared.warn(llm_plans::check(api, shared.groups));
@@ -155,13 +154,10 @@ impl Verdict {
 
     fn add_step(&mut self, rules: &mut Rules<'_>, placed: &PlacedStep<'_>) {
         let found = rules.check(placed);
-        if let Some(expected) = found.unmet {
+        if let Some(expected) = &found.unmet {
             self.block(placed, "policy", &placed.step.policy, expected);
         }
         self.warn(found.notices);
-        if found.is_protective {
-            self.warn(failing_flow_condition(placed));
-        }
     }
 
     /// Adds the findings that depend on several steps, any of which may be in a group.
@@ -194,13 +190,12 @@ impl Verdict {
             return;
         }
         self.warn(rules.decoding.ambiguous_registry(reference));
-        let (document, mut is_protective) =
-            (format!("the shared policy group {:?}", group.name), false);
+        let document = format!("the shared policy group {:?}", group.name);
         for placed in steps::of_group(group, Some(reference)) {
             rules.charge(placed.step);
             self.add_comparisons(api, reference, &placed, &document);
             let found = rules.check(&placed);
-            if let Some(expected) = found.unmet {
+            if let Some(expected) = &found.unmet {
                 self.block(
                     reference,
                     "policy",
@@ -214,10 +209,6 @@ impl Verdict {
                 .chain(missing_resources(api, &placed))
                 .chain(routes::in_step(api, &placed));
             self.warn(notices.map(|notice| moved(notice, &document, &reference.path)));
-            is_protective |= found.is_protective;
-        }
-        if is_protective {
-            self.warn(failing_step_conditions(reference).chain(failing_flow_condition(reference)));
         }
     }
 

@@ -68,7 +68,8 @@ fn check_keywords(config: &JsonValidationConfig, _: &Placement<'_>, report: &mut
     let schema: Value = serde_json::from_str(&config.schema).unwrap_or_default();
     if let Some(keyword) = ignored_schema_keyword(&schema) {
         let message = format!("'{keyword}' is ignored, because the schema is read as draft 4");
-        let notice = Notice::new(NoticeCode::NoEffect, "configuration.schema", message).with_severity(NoticeSeverity::BlockerInGuard);
+        let notice = Notice::new(NoticeCode::NoEffect, "configuration.schema", message)
+            .with_severity(NoticeSeverity::BlockerInGuard);
         report
             .notices
             .push(notice.with_remedy("Name a draft that has the keyword in `$schema`."));

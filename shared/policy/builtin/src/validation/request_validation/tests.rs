@@ -263,11 +263,21 @@ fn a_semicolon_hides_no_part_of_a_parameter() {
 
 #[test]
 fn full_matching_rejects_a_value_that_only_contains_a_match() {
-    for pattern in ["[0-9]+", "[0-9]+|none", "{#request.method == null ? '' : '[0-9]+'}"] {
+    for pattern in [
+        "[0-9]+",
+        "[0-9]+|none",
+        "{#request.method == null ? '' : '[0-9]+'}",
+    ] {
         let mut configuration = rule("PATTERN", &[pattern]);
-        assert!(checked(&configuration, Some("1 or 1")).is_none(), "{pattern}");
+        assert!(
+            checked(&configuration, Some("1 or 1")).is_none(),
+            "{pattern}"
+        );
         configuration["rules"][0]["constraint"]["fullMatching"] = json!(true);
-        assert!(checked(&configuration, Some("1 or 1")).is_some(), "{pattern}");
+        assert!(
+            checked(&configuration, Some("1 or 1")).is_some(),
+            "{pattern}"
+        );
         assert!(checked(&configuration, Some("12")).is_none(), "{pattern}");
     }
 }

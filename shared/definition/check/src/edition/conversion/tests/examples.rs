@@ -131,9 +131,14 @@ fn the_steps_of_a_shared_group_keep_their_defaults() {
 fn a_selector_that_repeats_the_path_is_confirmed_unless_it_selects_a_guard() {
     for (step, selector, is_rejected) in [
         ("{policy: mock}", "shop/a", false),
-        ("{policy: rbac, configuration: {roles: [a]}}", "/shop/a", true),
+        (
+            "{policy: rbac, configuration: {roles: [a]}}",
+            "/shop/a",
+            true,
+        ),
     ] {
-        let flows = format!("flows: [{{selectors: [{{type: http, path: /shop/a}}], request: [{step}]}}]");
+        let flows =
+            format!("flows: [{{selectors: [{{type: http, path: /shop/a}}], request: [{step}]}}]");
         let converted = convert(&old(&flows));
         let flow = &converted.manifest["spec"]["flows"][0];
         assert_eq!(flow["selectors"][0]["path"], selector);

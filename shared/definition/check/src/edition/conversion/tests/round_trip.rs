@@ -67,6 +67,13 @@ fn is_valid(stored: &Value) -> bool {
     check(stored, &[]).violations.is_empty() && Api::from_canonical(stored).is_ok()
 }
 
+/// Returns whether a part of the stored API cannot work. No spelling of it is valid, so an export keeps and reports it.
+fn fails_every_request(violation: &tidegate_model::Violation) -> bool {
+    ["no enabled resource", "no endpoint has"]
+        .iter()
+        .any(|cause| violation.value.contains(cause))
+}
+
 /// `CONVERSION_CASES` sets the number of seeds.
 #[test]
 fn generated_apis_keep_their_behaviour() {
@@ -79,7 +86,7 @@ fn generated_apis_keep_their_behaviour() {
         }
         connectors.insert(stored["endpointGroups"][0]["type"].to_string());
         match compare(&stored) {
-            Ok(converted) if converted.rejected.is_empty() => {}
+            Ok(converted) if converted.rejected.iter().all(fails_every_request) => {}
             Ok(converted) => {
                 failures.push(format!("seed {seed}: {:?}\n{stored}", converted.rejected))
             }
