@@ -8,6 +8,7 @@ use super::{
 };
 
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "independent options")]
 pub(crate) struct DeployArgs {
     #[command(flatten)]
     pub what: ResourceRef,

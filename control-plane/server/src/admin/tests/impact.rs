@@ -216,7 +216,7 @@ fn admitting_an_excluded_group_needs_consent() {
     let (mut cluster, open) = (Cluster::new(), orders("/orders", "api-key", "published"));
     let mut limited = open.clone();
     limited["spec"]["plans"][0]["excludedGroups"] = json!(["guests"]);
-    let guests = super::cluster::manifest("Group", "guests", json!({}));
+    let guests = manifest("Group", "guests", json!({}));
     cluster.deploy(ADMIN, &[limited, guests]).unwrap();
     assert_rejected(cluster.deploy(ADMIN, &[open]), FLAG);
 }

@@ -13,6 +13,7 @@ const DEFAULT_ENVIRONMENT: &str = "DEFAULT";
 
 /// A checked `Hello`.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct ValidHello {
     /// Stable name of the edge.
     pub edge_id: String,

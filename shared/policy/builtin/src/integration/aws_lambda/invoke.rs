@@ -96,8 +96,8 @@ impl Lambda {
         headers.insert(INVOCATION_TYPE, HeaderValue::from_static(self.invocation));
         headers.insert(LOG_TYPE, HeaderValue::from_static(self.log));
         let signer = Signer {
-            access_key: &text(&self.access_key, "accessKey")?,
-            secret_key: &text(&self.secret_key, "secretKey")?,
+            access_key: &text(&self.access_key, "accessKey", Escaping::None)?,
+            secret_key: &text(&self.secret_key, "secretKey", Escaping::None)?,
             region: &self.region,
             service: "lambda",
         };

@@ -19,6 +19,7 @@ use crate::{
         {"exitOnError": "Fail the request if the call fails"},
     ],
 }))]
+#[expect(clippy::struct_excessive_bools, reason = "independent options")]
 pub struct HttpCalloutConfig {
     /// URL to call, with expressions.
     #[schemars(extend("x-secret-references" = true))]
