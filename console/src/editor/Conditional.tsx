@@ -15,7 +15,7 @@ function hasCondition(value: Json | undefined): boolean {
 
 const PARTS = {
   step: { isConditional: hasCondition, otherwise: "Use the policy's default" },
-  selector: { isConditional: hasCondition, otherwise: "Skip the flow" },
+  selector: { isConditional: hasCondition, otherwise: "Skip the flow, unless it protects" },
   plan: { isConditional: (plan?: Json) => textAt(plan, "selectionRule") !== "", otherwise: "Try the next plan" },
 };
 

@@ -315,7 +315,7 @@ fn a_v2_api_gets_what_its_export_lacks() {
     assert!(
         out.findings
             .iter()
-            .all(|found| found.key.kind != ItemKind::Api),
+            .all(|found| found.key.kind != ItemKind::Api || found.path.ends_with("requireExpiry")),
         "{:?}",
         out.findings
     );
@@ -551,7 +551,8 @@ fn a_jwt_plan_keeps_accepting_only_the_types_that_gravitee_accepts() {
     let mut api = with("plans", json!([plan("gold", "jwt")]));
     api["plans"][0]["security"]["configuration"] = json!({"signature": "HMAC_HS256", "publicKeyResolver": "GIVEN_KEY", "resolverParameter": "k".repeat(32)});
     let out = run(&installation(&api, &api));
-    assert_eq!(out.findings, []);
+    let paths: Vec<_> = out.findings.iter().map(|found| &found.path).collect();
+    assert_eq!(paths, ["plans[0].security.configuration.requireExpiry"]);
     let types = &body(&out).draft.0["plans"][0]["security"]["configuration"]["tokenTypValidation"];
     assert_eq!(types["expectedValues"], json!(["JWT", "at+jwt"]));
 }

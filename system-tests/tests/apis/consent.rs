@@ -68,20 +68,24 @@ fn the_application_of_a_consumer_must_be_adopted_once() -> anyhow::Result<()> {
 }
 
 #[test]
-fn pruning_names_a_subscription_without_a_manifest_until_it_is_closed() -> anyhow::Result<()> {
+fn pruning_closes_a_subscription_without_a_manifest() -> anyhow::Result<()> {
     let system = start()?;
     let admin = Caller::admin(&system)?;
-    let warns = |files: &str| -> anyhow::Result<bool> {
+    let closes = |files: &str| -> anyhow::Result<bool> {
         let results = admin.apply(files, "--deploy --managed-by git --prune -o json")?;
-        Ok(results.contains("subscription-not-pruned"))
+        Ok(results.contains("deleted"))
     };
     let shop = api("shop", "");
     for _ in 0..2 {
-        assert!(!warns(&format!("{shop}{APPLICATION}{SUBSCRIPTION}"))?);
+        assert!(!closes(&format!("{shop}{APPLICATION}{SUBSCRIPTION}"))?);
     }
-    assert!(warns(&shop)?);
-    admin.ok(&format!("sub close {}", admin.column("sub list", "id")?[0]))?;
-    assert!(!warns(&shop)?);
+    let id = admin.column("sub list", "id")?.remove(0);
+    assert!(closes(&shop)?);
+    assert_eq!(
+        admin.json(&format!("get subscription {id}"))?["status"],
+        "closed"
+    );
+    assert!(!closes(&shop)?);
     Ok(())
 }
 

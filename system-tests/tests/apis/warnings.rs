@@ -116,8 +116,8 @@ fn lint_checks_documents_against_each_other() -> anyhow::Result<()> {
         )
     };
     for (first, second, expected) in [
-        (&plain, api("Shop", "/other", ""), "same name [conflict]"),
-        (&plain, api("Other", "/shop/a", ""), "\"Shop\" [conflict]"),
+        (&plain, api("Shop", "/other", ""), "the same name"),
+        (&plain, api("Other", "/shop/a", ""), "of the API \"Shop\""),
         (
             &plain,
             manifest("Application", "clientCertificate: a"),
@@ -130,7 +130,7 @@ fn lint_checks_documents_against_each_other() -> anyhow::Result<()> {
     ] {
         let (code, text) = lint(&format!("{first}\n---\n{second}"), &[])?;
         assert!(
-            code == Some(0) && text.contains(expected),
+            code == Some(i32::from(text.contains("cannot be deployed"))) && text.contains(expected),
             "{expected}: {text}"
         );
     }
@@ -233,8 +233,7 @@ fn lint_reports_what_a_node_or_an_edge_would_reject() -> anyhow::Result<()> {
         ),
         (api("Shop", "/shop", sampling), "a duration such as PT1S"),
     ] {
-        assert_eq!(lint(&file, &[])?.0, Some(0), "{file}");
-        let (code, text) = lint(&file, &["--strict"])?;
+        let (code, text) = lint(&file, &[])?;
         assert!(code == Some(1) && text.contains(expected), "{text}");
     }
     Ok(())
@@ -250,7 +249,9 @@ fn a_deployment_warns_of_a_server_that_no_edge_has() -> anyhow::Result<()> {
             &format!("      servers: [{server}]\n      paths:"),
         );
         let file = system.write("a.yaml", &content)?;
-        let text = system.run(&["apply", "--deploy", "-f", &file])?.stderr;
+        let text = system
+            .run(&["apply", "--deploy", "--allow-breaking", "-f", &file])?
+            .stderr;
         assert_eq!(
             text.contains("[unknown-server]"),
             is_unknown,

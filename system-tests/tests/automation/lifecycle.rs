@@ -140,7 +140,7 @@ fn change_by_hand_warns_and_shows_as_drift() -> anyhow::Result<()> {
     let edited = system.write(
         "shop.yaml",
         &system
-            .ok(&["export", "shop"])?
+            .ok(&["export", "shop", "--format", "tidegate"])?
             .replace("Plan gold", "Renamed"),
     )?;
     for command in [

@@ -131,7 +131,7 @@ fn export(system: &System) -> anyhow::Result<String> {
     ];
     let manifests = names
         .iter()
-        .map(|&(kind, name)| system.ok(&["export", "--kind", kind, name]));
+        .map(|&(kind, name)| system.ok(&["export", "--kind", kind, name, "--format", "tidegate"]));
     Ok(manifests.collect::<anyhow::Result<Vec<_>>>()?.join("---\n"))
 }
 

@@ -78,7 +78,8 @@ fn moving_an_api_to_another_tag_withdraws_it() -> anyhow::Result<()> {
     };
     system.deploy("moving.yaml", &tagged("a"))?;
     assert_eq!(statuses()?, [200, 404]);
-    system.deploy("moving.yaml", &tagged("b"))?;
+    let moved = system.write("moving.yaml", &tagged("b"))?;
+    system.ok(&["apply", "-f", &moved, "--deploy", "--allow-breaking"])?;
     eventually("the move", TEST_TIMEOUT, || Ok(statuses()? == [404, 200]))
 }
 

@@ -25,7 +25,15 @@ fn waiting_reports_the_number_of_edges_and_explains_zero() -> anyhow::Result<()>
     assert!(output_text.contains("its tags: ue"), "{output_text}");
 
     let file = system.write("shop.yaml", &tagged("eu"))?;
-    let ran = system.run(&["apply", "-f", &file, "--deploy", "--min-edges", "2"])?;
+    let ran = system.run(&[
+        "apply",
+        "-f",
+        &file,
+        "--deploy",
+        "--allow-breaking",
+        "--min-edges",
+        "2",
+    ])?;
     let last = ran.stderr.lines().last();
     assert_eq!((ran.code, last), (0, Some("Shop is active on 2 edges")));
     assert_eq!(
@@ -105,6 +113,6 @@ fn an_unreached_edge_is_named_even_if_its_node_is_lost() -> anyhow::Result<()> {
     assert_eq!(revoked["unreachedEdges"]["edges"][0]["id"], "edge-1");
     system.kill("edge-1")?;
     system.kill(&format!("control-{node}"))?;
-    names_edge("deploy Paid --wait")?;
+    names_edge("deploy Paid --min-edges 0")?;
     names_edge("stop Paid")
 }

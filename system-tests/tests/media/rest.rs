@@ -40,8 +40,10 @@ fn files_are_uploaded_served_safely_attached_and_deleted() -> anyhow::Result<()>
     assert_eq!(listed["pagination"]["totalCount"], 1);
     assert_eq!(listed["data"][0]["fileName"], "Zürich; 1.gif");
 
-    images_are_shown_and_cached(&anonymous)?;
-    other_files_are_downloads(&rest, &anonymous)?;
+    let unused = call(&anonymous, "GET", &format!("/portal/media/{GIF_HASH}"))?;
+    assert_eq!(unused.status, 404);
+    images_are_shown_and_cached(&rest)?;
+    other_files_are_downloads(&rest)?;
     bad_uploads_are_rejected(&rest, &anonymous)?;
     attached_files_stay(&rest, &anonymous)?;
 
@@ -53,10 +55,9 @@ fn files_are_uploaded_served_safely_attached_and_deleted() -> anyhow::Result<()>
     Ok(())
 }
 
-fn images_are_shown_and_cached(anonymous: &Rest<'_>) -> anyhow::Result<()> {
+fn images_are_shown_and_cached(rest: &Rest<'_>) -> anyhow::Result<()> {
     let path = format!("{V1}/portal/media/{}", GIF_HASH.to_uppercase());
-    // The cookie of an ended session makes no difference.
-    let served = anonymous.send("GET", &path, &["X-Xsrf-Token: old"], None)?;
+    let served = rest.send("GET", &path, &[], None)?;
     assert_eq!((served.status, &*served.text), (200, GIF));
     let etag = format!("\"{GIF_HASH}\"");
     for (name, value) in [
@@ -71,17 +72,17 @@ fn images_are_shown_and_cached(anonymous: &Rest<'_>) -> anyhow::Result<()> {
         assert_eq!(served.header(name), Some(value));
     }
     let condition = format!("If-None-Match: \"other\", W/{etag}");
-    let cached = anonymous.send("GET", &path, &[&condition], None)?;
+    let cached = rest.send("GET", &path, &[&condition], None)?;
     assert_eq!((cached.status, &*cached.text), (304, ""));
     let elsewhere = path.replace("environments/DEFAULT", "environments/other");
-    assert_eq!(anonymous.send("GET", &elsewhere, &[], None)?.status, 404);
+    assert_eq!(rest.send("GET", &elsewhere, &[], None)?.status, 404);
     Ok(())
 }
 
-fn other_files_are_downloads(rest: &Rest<'_>, anonymous: &Rest<'_>) -> anyhow::Result<()> {
+fn other_files_are_downloads(rest: &Rest<'_>) -> anyhow::Result<()> {
     for content in ["<svg onload='alert(1)'/>", "<html><script/>", "%PDF-1.7"] {
         let hash = post(rest, "/portal/media/upload", "logo.png", content)?.text;
-        let served = call(anonymous, "GET", &format!("/portal/media/{hash}"))?;
+        let served = call(rest, "GET", &format!("/portal/media/{hash}"))?;
         let header = |name| served.header(name).unwrap_or_default();
         assert_eq!(served.text, content);
         assert_eq!(header("content-type"), "application/octet-stream");

@@ -124,7 +124,7 @@ fn waves_that_cannot_take_a_switching_edge_are_rejected() -> anyhow::Result<()> 
     until_used(system, &["a-old"])?;
     let file = system.write("orders.json", &tagged("new"))?;
     system.ok(&["apply", "-f", &file, "--allow-breaking"])?;
-    let error = system.fails(&["deploy", "Orders", "--waves", "50%"])?;
+    let error = system.fails(&["deploy", "Orders", "--waves", "50%", "--allow-breaking"])?;
     assert!(
         error.contains("would keep the old Kafka cluster"),
         "{error}"

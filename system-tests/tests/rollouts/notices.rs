@@ -3,25 +3,31 @@
 use super::fixture::{Fleet, shop};
 
 #[test]
-fn a_rollout_warns_of_gates_without_analytics_and_of_plans_that_stay_open() -> anyhow::Result<()> {
+fn a_rollout_rejects_gates_without_analytics_and_warns_of_plans_that_stay_open()
+-> anyhow::Result<()> {
     let system = Fleet::start("1")?.system;
-    let check = |definition: &str, options: &[&str], expected: &[&str]| {
+    let start = |definition: &str, options: &[&str]| {
         system.ok(&["apply", "-f", &system.write("shop.yaml", definition)?])?;
         let deploy = ["deploy", "Shop", "--waves", "50%", "--soak", "1h"];
-        let printed = system.run(&[&deploy, options].concat())?.stderr;
-        let warnings = ["count no requests", "no baseline", "stays open"].into_iter();
-        let found: Vec<_> = warnings.filter(|text| printed.contains(text)).collect();
-        assert_eq!(found, expected, "{printed}");
-        system.ok(&["rollout", "abort", "Shop"])
+        let ran = system.run(&[&deploy, options].concat())?;
+        if ran.code == 0 {
+            system.ok(&["rollout", "abort", "Shop"])?;
+        }
+        anyhow::Ok((ran.code, ran.stderr))
+    };
+    let check = |definition: &str, options: &[&str], code, cause: &str| {
+        let ran = start(definition, options)?;
+        assert!(ran.0 == code && ran.1.contains(cause), "{ran:?}");
+        anyhow::Ok(())
     };
     let plain = shop("", 200, "new");
     let uncounted = format!("{plain}  analytics: {{enabled: false}}\n");
-    check(&plain, &[], &[])?;
-    check(&uncounted, &[], &["count no requests"])?;
-    check(&uncounted, &["--allow-failures"], &[])?;
+    assert!(!start(&plain, &[])?.1.contains("warning"));
+    check(&uncounted, &[], 1, "count no requests")?;
+    check(&uncounted, &["--allow-failures"], 0, "")?;
 
     system.ok(&["deploy", "Shop"])?;
     let closed = plain.replacen("status: published", "status: closed", 1);
-    check(&closed, &[], &["no baseline", "stays open"])?;
-    Ok(())
+    check(&closed, &[], 1, "no baseline")?;
+    check(&closed, &["--allow-failures"], 0, "stays open")
 }

@@ -91,8 +91,11 @@ fn a_change_of_access_passes_below_the_minimum_unless_it_lowers_the_score() -> a
         shop(&["10.0.0.1"], &["bob"], "a"),
         shop(&["10.0.0.1"], &["bob"], "b"),
     ] {
-        admin.apply(&next, "--deploy")?;
+        admin.apply(&next, "--deploy --allow-breaking")?;
     }
     let opened = admin.apply_line(&shop(&["0.0.0.0/0"], &["bob"], "b"))?;
-    admin.fails(&format!("{opened} --deploy"), "deploys only from 100 %")
+    admin.fails(
+        &format!("{opened} --deploy --allow-breaking"),
+        "deploys only from 100 %",
+    )
 }

@@ -9,7 +9,7 @@ use std::{
 };
 
 use anyhow::ensure;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 use tidegate_testkit::System;
 
@@ -129,6 +129,11 @@ fn is_corrected(name: &str, current: Option<&Value>, released: &Value) -> bool {
     match name {
         // No rule of a route is suspended any more.
         "suspended" => current.is_none(),
+        // A plan that does not state its validation now waits for approval.
+        "validation" if released == "AUTO" => {
+            current.is_some_and(|current| current == "MANUAL" || current == released)
+        }
+        pointer if pointer.ends_with("/validation") => current == Some(&json!([null, "MANUAL"])),
         // Gravitee imports these only in upper case.
         "visibility" | "lifecycleState" | "validation" => {
             current.and_then(Value::as_str) == released.as_str().map(str::to_uppercase).as_deref()

@@ -145,8 +145,17 @@ fn check_kafka_cluster(edge: &Edge) -> anyhow::Result<()> {
     })
 }
 
-/// Released tests pass, released files apply, and their subscription still has its manager.
+/// After their upgrade step, released tests pass, released files apply, and their subscription still has its manager.
 fn check_manifests(system: &System) -> anyhow::Result<()> {
+    let guarded = system.data_dir().join(MANIFESTS).join("guarded.yaml");
+    let released = std::fs::read_to_string(&guarded)?;
+    std::fs::write(
+        &guarded,
+        released.replace(
+            "security: key-less, rate",
+            "security: key-less, paths: [/], rate",
+        ),
+    )?;
     run_tests(system)?;
     let folder = system.data_dir().join(MANIFESTS).display().to_string();
     let applied = system.run(&[
@@ -155,13 +164,15 @@ fn check_manifests(system: &System) -> anyhow::Result<()> {
         &folder,
         "--managed-by=shop",
         "--prune",
-        "--yes",
+        "--dry-run",
     ])?;
     ensure!(
-        applied.code == 0 && applied.stderr.contains("subscription-not-pruned"),
+        applied.code == 0 && applied.stdout.contains("Subscription"),
         "{applied:?}"
     );
-    Ok(())
+    system
+        .json(&["apply", "-f", &folder, "--managed-by=shop"])
+        .map(drop)
 }
 
 pub(super) fn run_tests(system: &System) -> anyhow::Result<()> {

@@ -139,11 +139,7 @@ pub(crate) fn print_after(
         }
         Format::Table | Format::Wide => {
             for result in &response.results {
-                // Such a result has no document, and exists only for its warning.
-                let code = NoticeCode::SubscriptionNotPruned.as_str();
-                if result.notices.iter().all(|notice| notice.code != code) {
-                    output::line(&sentence(result, dry_run))?;
-                }
+                output::line(&sentence(result, dry_run))?;
                 warn(result);
             }
             Ok(())

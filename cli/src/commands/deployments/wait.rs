@@ -39,16 +39,25 @@ pub(super) async fn wait_for_edges(
         number,
     } = target;
     let mut last = DeploymentProgress::default();
-    let followed = follow(global, kind, id, number, &mut last);
-    let Ok(outcome) = timeout(global.timeout, followed).await else {
+    let followed = async {
+        follow(global, kind, id, number, &mut last).await?;
+        // After the loss of its node, an edge takes a moment to connect to another.
+        while min_edges != Some(0) && are_all_absent(&last) {
+            tokio::time::sleep(RETRY_PAUSE).await;
+            follow(global, kind, id, number, &mut last).await?;
+        }
+        Ok::<_, Failure>(())
+    };
+    if let Ok(outcome) = timeout(global.timeout, followed).await {
+        outcome?;
+    } else if !(last.settled && are_all_absent(&last)) {
         let waiting: Vec<_> = with_phase(&last, Phase::Pending).collect();
         return Err(Failure::failed(format!(
             "deployment {number} is recorded, but not active everywhere after {}: waiting for {}",
             humantime::format_duration(global.timeout),
             list_or(&waiting, ", ", "the control plane"),
         )));
-    };
-    outcome?;
+    }
     let active = with_phase(&last, Phase::Active).count();
     let summary = summary(name, &last, active);
     match min_edges {
@@ -60,6 +69,10 @@ pub(super) async fn wait_for_edges(
         ))),
         _ => Ok(Propagation { active, summary }),
     }
+}
+
+fn are_all_absent(progress: &DeploymentProgress) -> bool {
+    !progress.edges.is_empty() && progress.edges.iter().all(|edge| edge.absent)
 }
 
 /// Summarises on how many edges a deployment is active. At zero it lists the tags, to reveal a

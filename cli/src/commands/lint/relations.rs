@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tidegate_check::{SharedFlows, check_expanded};
 use tidegate_model::{
-    Api, Asset, ListenerClaim, Notice, NoticeCode,
+    Api, Asset, ListenerClaim, Notice, NoticeCode, Violation,
     asset::{Organization, SharedPolicyGroup},
     document::{ApiDocument, SourceDocument, entry_key},
     listener_claims,
@@ -14,6 +14,9 @@ use tidegate_model::{
 };
 
 use super::document::Findings;
+
+const UNIQUE: &str =
+    "one that no other document has; check the files of each environment separately";
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -89,7 +92,7 @@ impl<'a> Relations<'a> {
     ) {
         let duplicate = self.duplicate(source, document);
         let is_unique = duplicate.is_none();
-        found.notices.extend(duplicate);
+        found.undeployable.extend(duplicate);
         if let SourceDocument::Api(document) = document
             && let Ok(api) = Api::from_canonical(&document.canonical)
         {
@@ -102,12 +105,12 @@ impl<'a> Relations<'a> {
             found.notices.extend(shared.notices);
             found.notices.extend(self.missing_terms(document));
             if is_unique {
-                found.notices.extend(self.taken_route(&api));
+                found.undeployable.extend(self.taken_route(&api));
             }
         }
     }
 
-    fn duplicate(&mut self, source: &'a str, document: &'a SourceDocument) -> Option<Notice> {
+    fn duplicate(&mut self, source: &'a str, document: &'a SourceDocument) -> Option<Violation> {
         let id = match document {
             SourceDocument::Api(api) => api.id.as_deref(),
             SourceDocument::Asset(asset) => asset.id.as_deref(),
@@ -119,11 +122,11 @@ impl<'a> Relations<'a> {
             .find_map(|(field, value)| {
                 let other = self.identities.insert([kind, field, value?], source)?;
                 let message = format!("a document in {other} has the same {field}");
-                Some(Notice::new(NoticeCode::Conflict, field, message))
+                Some(Violation::with_reason(field, &message, UNIQUE))
             })
     }
 
-    fn taken_route(&mut self, api: &Api) -> Option<Notice> {
+    fn taken_route(&mut self, api: &Api) -> Option<Violation> {
         let own = listener_claims(api);
         let message = own.iter().find_map(|claim| {
             let other = self
@@ -136,7 +139,7 @@ impl<'a> Relations<'a> {
             ))
         });
         self.routes.extend(own);
-        Some(Notice::new(NoticeCode::Conflict, "listeners", message?))
+        Some(Violation::with_reason("listeners", &message?, UNIQUE))
     }
 
     fn missing_terms(&self, api: &ApiDocument) -> Vec<Notice> {

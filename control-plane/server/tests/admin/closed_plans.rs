@@ -224,11 +224,11 @@ async fn plan_closed_by_rollback_can_reopen() {
 #[tokio::test]
 async fn a_rollback_keeps_undeployed_plans_and_names_what_is_lost() {
     let mut shop = Shop::deployed(true).await;
-    shop.apply(|plans| plans[1]["selectionRule"] = json!("{true}"))
+    shop.apply(|plans| plans[1]["selectionRule"] = json!("{(true)}"))
         .await;
     let mut draft = shop.document.clone();
     draft["apiVersion"] = json!("next");
-    draft["plans"][1]["selectionRule"] = json!("{true}");
+    draft["plans"][1]["selectionRule"] = json!("{(true)}");
     let extra = json!({"name": "Extra", "status": "published", "security": {"type": "api-key"}});
     draft["plans"].as_array_mut().unwrap().insert(0, extra);
     shop.admin

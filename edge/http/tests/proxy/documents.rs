@@ -81,7 +81,8 @@ fn a_selector_that_starts_with_a_path_is_not_bound_to_a_segment() {
         ("/flows/products-x", None, "plan, products"),
         ("/flows/productsx/y", None, "plan, products"),
         ("/flows/product", None, "plan"),
-        ("/flows/Products", None, "plan"),
+        // A flow that sets a header may protect, so another letter case does not skip it.
+        ("/flows/Products", None, "plan, products"),
         ("/flows/old/products", None, "plan"),
     ] {
         let response = get(edge.address, path, &[]);

@@ -36,7 +36,7 @@ fn validation() -> Value {
 }
 
 fn json_to_json() -> Value {
-    json!({"policy": "json-to-json", "configuration": {"specification": r#"[{"operation": "sort"}]"#}})
+    json!({"policy": "json-to-json", "configuration": {"specification": r#"[{"operation": "sort"}]"#, "rejectOtherTypes": false}})
 }
 
 #[test]
@@ -59,7 +59,10 @@ fn an_upload_that_cannot_be_held_is_sent_once() {
             "request",
             step("traffic-shadowing", json!({"target": upstream.url()})),
         ),
-        ("request", step("json-threat-protection", json!({}))),
+        (
+            "request",
+            step("json-threat-protection", json!({"rejectOtherTypes": false})),
+        ),
         ("request", json!([validation()])),
         ("request", json!([json_to_json()])),
     ] {

@@ -16,7 +16,10 @@ fn open_plan(field: &str, value: &Value) -> Value {
 }
 
 fn bearer(claims: &Value) -> String {
-    format!("Bearer {}", token(SECRET, claims))
+    let mut claims = claims.clone();
+    let fields = claims.as_object_mut().unwrap();
+    fields.entry("exp").or_insert(json!(u32::MAX));
+    format!("Bearer {}", token(SECRET, &claims))
 }
 
 #[test]

@@ -48,6 +48,8 @@ pub(super) struct PlanRules {
     #[serde(deserialize_with = "present")]
     paths: Option<Value>,
     #[serde(deserialize_with = "present")]
+    except_paths: Option<Value>,
+    #[serde(deserialize_with = "present")]
     selection_rule: Option<Value>,
     #[serde(deserialize_with = "present")]
     on_expression_error: Option<Value>,

@@ -341,8 +341,17 @@ rate-limit-store = 'local'
     let defaults = Config::check(&from_toml(&defaults).unwrap()).unwrap();
     let defaults_config = Config::check(&RawConfig::default()).unwrap();
     let limits = HttpLimits::default();
+    // The description writes a default, which then counts as set.
+    let changed_defaults = defaults_config.changed_defaults.clone();
     assert_eq!(
-        format!("{:?}", Config { limits, ..defaults }),
+        format!(
+            "{:?}",
+            Config {
+                limits,
+                changed_defaults,
+                ..defaults
+            }
+        ),
         format!(
             "{:?}",
             Config {

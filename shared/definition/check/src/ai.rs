@@ -1,4 +1,4 @@
-//! Warnings about the credentials, IDs and models of LLM and MCP APIs.
+//! Warnings about the IDs and models of LLM and MCP APIs.
 
 use std::collections::BTreeSet;
 
@@ -14,32 +14,6 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
     let (api, notices) = (lint.api, &mut lint.notices);
     check_shared_ids(api, notices);
     check_allowed_models(api, notices);
-    for (group_index, group) in api
-        .endpoint_groups
-        .iter()
-        .enumerate()
-        .filter(|_| api.kind == ApiKind::LlmProxy)
-    {
-        for (index, endpoint) in group.endpoints.iter().enumerate() {
-            let credential = endpoint
-                .llm_configuration(group)
-                .ok()
-                .and_then(|llm| llm.credential);
-            if let Some(credential) =
-                credential.filter(|credential| !credential.key.expose().contains("{#"))
-            {
-                let path = format!(
-                    "endpointGroups[{group_index}].endpoints[{index}].{}",
-                    credential.path
-                );
-                notices.push(Notice::new(
-                    NoticeCode::KeyInClear,
-                    path,
-                    "everyone who reads the definition sees this key",
-                ));
-            }
-        }
-    }
 }
 
 fn check_shared_ids(api: &Api, notices: &mut Vec<Notice>) {

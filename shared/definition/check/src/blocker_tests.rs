@@ -45,7 +45,7 @@ fn another_plan_must_except_or_share_a_protected_path() {
         (json!({"exceptPaths": ["/v1/admin/"]}), None),
         (json!({"exceptPaths": ["/v1"]}), None),
         (json!({"paths": ["/", "/v1/admin"]}), None),
-        (json!({"paths": ["/health", "/v1/admin/login"]}), None),
+        (json!({"paths": ["/health"]}), None),
         (
             json!({"selectionRule": "{#request.pathInfo == '/health'}"}),
             None,
@@ -57,6 +57,10 @@ fn another_plan_must_except_or_share_a_protected_path() {
             assert_eq!(found, expected.as_slice(), "{security} {fields}");
         }
     }
+    // A longer path can be public. With credentials of its own, it is the other plan that bypasses them.
+    let login = json!({"paths": ["/v1/admin/login"]});
+    assert_eq!(blockers("/plans", &plans("key-less", &login)).len(), 0);
+    assert_eq!(blockers("/plans", &plans("api-key", &login)), ["plans[0]"]);
 }
 
 #[test]

@@ -101,7 +101,7 @@ fn an_ignored_restriction_blocks_an_api_a_group_and_the_organisation() {
     let paths = |list: &str, pattern: &str| json!({list: [{"pattern": pattern}]});
     let addresses = json!(["192.0.2.1"]);
     let misspelt = json!({"whitelistIp": addresses, "blacklistIps": addresses});
-    let rate = |name: &str| json!({"rate": {"limit": 1, name: "HOURS"}});
+    let rate = |name: &str| json!({"rate": {"limit": 1, "key": "all", name: "HOURS"}});
     let certificates = json!({"whitelistClientCertificates": ["CN=a"]});
     for (policy, configuration, is_blocked) in [
         ("resource-filtering", paths("blacklist", "/users/:id"), true),

@@ -38,7 +38,7 @@ spec:
   failover: {enabled: true, maxRetries: 1, slowCallDuration: 20000}
   plans:
     - {name: Old, security: api-key, status: closed}
-    - {name: Free, security: key-less, rateLimit: 200/second}
+    - {name: Free, security: key-less, paths: [/], rateLimit: 200/second}
     - {name: Unused, security: api-key, rateLimit: 1/second}
   request:
     - {policy: shared-policy-group-policy, configuration: {sharedPolicyGroupId: stamp}}

@@ -49,7 +49,7 @@ spec:
   target: http://orders.test
   plans:
     - {name: Writers, security: api-key, selectionRule: "{#request.method == 'PUT'}"}
-    - {name: Free, security: key-less}
+    - {name: Free, security: key-less, paths: [/]}
 ---
 apiVersion: tidegate/v2
 kind: Test

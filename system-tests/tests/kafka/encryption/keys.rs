@@ -134,9 +134,14 @@ fn access_rules_and_vault_govern_decryption() -> anyhow::Result<()> {
             ..api("orders", &configuration)?
         };
         let file = gateway.system.write("reader.json", &reader.definition())?;
-        let ran = gateway
-            .system
-            .run(&["apply", "-f", &file, "--deploy", "--wait"])?;
+        let ran = gateway.system.run(&[
+            "apply",
+            "-f",
+            &file,
+            "--deploy",
+            "--wait",
+            "--allow-breaking",
+        ])?;
         let output = ran.stdout + &ran.stderr;
         assert!(
             ran.code != 0 && output.contains("transit/payroll"),

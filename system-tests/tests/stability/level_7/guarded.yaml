@@ -31,7 +31,7 @@ spec:
   target: http://CALLBACK/guarded
   deprecation: {date: '2027-01-01'}
   plans:
-    - {name: Open, security: key-less, rateLimit: 1000/minute}
+    - {name: Open, security: key-less, paths: [/], rateLimit: 1000/minute}
     - {name: Partners, security: api-key, quota: 10000/day}
   request:
     - policy: policy-interrupt

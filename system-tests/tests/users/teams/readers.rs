@@ -21,7 +21,7 @@ fn only_an_editor_reads_a_secret() -> anyhow::Result<()> {
     assert!(admin.ok("export pay")?.contains("second-hush"));
     let guess = system.write("guess.yaml", &with_secret("third-hush"))?;
     for (caller, line) in [
-        (&viewer, "get api pay -o json".to_owned()),
+        (&viewer, "export pay".to_owned()),
         (&viewer, "export pay --format gravitee".to_owned()),
         (&viewer, format!("diff --live -f {guess}")),
         (&admin, "compare pay --from 1".to_owned()),

@@ -1,14 +1,14 @@
-//! Tells the caller who starts the rollout of an API what that rollout does not protect.
+//! Rejects the rollout of an API whose gates could never fire, and tells the caller what a rollout does not protect.
 
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, CheckRule, PendingWrite, lookup, write::Notices};
 use tidegate_control_distribution::rollouts::Rollout;
-use tidegate_model::{Api, ApiObject, Kind, Notice, NoticeCode, rollout::Strategy};
+use tidegate_model::{Api, ApiObject, ErrorCode, Kind, Notice, NoticeCode, rollout::Strategy};
 use tidegate_state::{Op, RolloutSubject, op::Deploy};
 
 use crate::deployments::withdrawn_keyless_plans;
 
-/// The write rule that warns of gates without analytics, and of plans that stay open.
+/// The write rule that rejects gates without analytics, and warns of plans that stay open.
 pub struct RolloutNotices;
 
 impl CheckRule for RolloutNotices {
@@ -22,8 +22,8 @@ impl CheckRule for RolloutNotices {
             {
                 let new = serde_json::from_slice(&deploy.object)
                     .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
-                let found = missing_analytics(&strategy, &old, &new).into_iter();
-                for notice in found.chain(open_plans(&old, &new)) {
+                require_analytics(&strategy, &old, &new)?;
+                for notice in open_plans(&old, &new) {
                     notices.add(Kind::Api, &deploy.api_id, notice);
                 }
             }
@@ -44,30 +44,32 @@ fn strategy_of(deploy: &Deploy, ops: &[Op]) -> Result<Option<Strategy>, AdminErr
     Ok(None)
 }
 
-fn missing_analytics(
+fn require_analytics(
     strategy: &Strategy,
     old: &ApiObject<Value>,
     new: &ApiObject<Value>,
-) -> Option<Notice> {
+) -> Result<(), AdminError> {
     if strategy.allow_failures
         && strategy.max_error_rate.is_none()
         && strategy.max_p99_ratio.is_none()
     {
-        return None;
+        return Ok(());
     }
     let is_off = |api: &ApiObject<Value>| {
         Api::from_canonical(&api.definition).is_ok_and(|api| !api.analytics.enabled)
     };
-    let message = if is_off(new) {
+    let cause = if is_off(new) {
         "the API has no analytics, so the rollout's gates count no requests and cannot detect failures"
     } else if is_off(old) {
         "the old version has no analytics, so the rollout's gates have no baseline"
     } else {
-        return None;
+        return Ok(());
     };
-    Some(Notice::new(
-        NoticeCode::RolloutWithoutAnalytics,
-        "analytics.enabled",
+    let message = format!(
+        "analytics.enabled: {cause}; deploy with --no-waves, or with --allow-failures and no other gate on traffic"
+    );
+    Err(AdminError::precondition(
+        ErrorCode::RolloutNotPossible,
         message,
     ))
 }

@@ -101,7 +101,7 @@ fn attempt(
     batch.check_removed_plans()?;
     batch.prune_assets()?;
     batch.add_subscriptions(state)?;
-    batch.report_removed_subscriptions()?;
+    batch.prune_subscriptions(state)?;
     batch.add_media(state)?;
     batch.add_plain(state)?;
     if !batch.newly_rejected.is_empty() {

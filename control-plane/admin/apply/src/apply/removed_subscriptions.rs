@@ -1,20 +1,21 @@
-//! Names the subscriptions whose manifests were removed. Pruning does not close them, because that cannot be undone.
+//! Records the manager of each declared subscription, so that pruning closes those whose manifests were removed.
 
 use tidegate_control_admin_core::{
-    AdminError, PreparedWrite, authorization::visibility::sees_subscription, lookup, paging, render,
+    AdminError, PreparedWrite, authorization::visibility::sees_subscription, dry_run, lookup,
+    paging,
 };
+use tidegate_control_admin_subscriptions::subscriptions::retire;
 use tidegate_control_rights::{Target, decode};
 use tidegate_model::{
-    Kind, Notice, NoticeCode,
+    Kind,
     access::{Action, Permission},
 };
-use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};
+use tidegate_proto::admin::v1::ApplyResult;
 use tidegate_state::{Collection as _, StateReader, SubscriptionId, query};
 
 use super::{
     applied::{APPLIED_MANIFESTS, AppliedManifest},
     batch::Batch,
-    prune::LAST,
 };
 
 impl Batch<'_> {
@@ -49,60 +50,50 @@ impl Batch<'_> {
         applied.store(after, environment, &[api, application])
     }
 
-    /// When pruning, adds a result for each open subscription of the request's manager that no document describes.
-    pub(super) fn report_removed_subscriptions(&mut self) -> Result<(), AdminError> {
-        let (state, parsed) = (self.state, self.parsed);
+    /// When pruning, closes each open subscription of the request's manager that no document describes. `stored` is the
+    /// state before the request.
+    pub(super) fn prune_subscriptions(
+        &mut self,
+        stored: &dyn StateReader,
+    ) -> Result<(), AdminError> {
+        let parsed = self.parsed;
         if parsed.prunable.is_none() || !self.violations.is_empty() {
             return Ok(());
         }
         let mut records = Vec::new();
         paging::for_each(
-            |after| APPLIED_MANIFESTS.list(state, &parsed.environment, after, query::PAGE_MAX),
-            |stored| records.push(decode::<AppliedManifest>(&stored.value)),
+            |after| APPLIED_MANIFESTS.list(stored, &parsed.environment, after, query::PAGE_MAX),
+            |applied| records.push(decode::<AppliedManifest>(&applied.value)),
         )?;
+        let mut removed = Vec::new();
         for record in records {
             if let AppliedManifest::Subscription { id, name, manager } = record?
                 && manager == parsed.managed_by
                 && !self
                     .described
                     .contains(&(Kind::Subscription.name(), id.clone()))
-                && let Some(notice) = self.remaining_access(&id)?
             {
-                let result = ApplyResult {
-                    kind: Kind::Subscription.manifest_kind().to_owned(),
-                    id,
-                    name,
-                    outcome: Outcome::Unchanged.into(),
-                    notices: vec![render::notice(&notice)],
-                    ..ApplyResult::default()
-                };
-                self.results.push((LAST, result));
+                removed.push((SubscriptionId::unchecked(id), name));
             }
         }
-        Ok(())
-    }
-
-    /// Describes a subscription, if it is open and the caller may read it.
-    fn remaining_access(&self, id: &str) -> Result<Option<Notice>, AdminError> {
-        let (state, environment) = (self.state, &self.parsed.environment);
-        let Some(stored) = query::subscription(state, environment, &SubscriptionId::unchecked(id))?
-        else {
-            return Ok(None);
-        };
-        let record = stored.value;
-        if !record.status().is_open() || !sees_subscription(self.principal, environment, &record)? {
-            return Ok(None);
+        if removed.is_empty() {
+            return Ok(());
         }
-        let api = lookup::api(state, environment, &record.api_id)?.value;
-        let application = lookup::application(state, environment, &record.application_id)?.value;
-        let message = format!(
-            "no document describes the subscription {id} any more, but application {:?} stays subscribed to API {:?}",
-            application.name, api.name
-        );
-        Ok(Some(Notice::new(
-            NoticeCode::SubscriptionNotPruned,
-            "",
-            message,
-        )))
+        let mut after = dry_run::after(stored, &self.write)?;
+        for (id, name) in removed {
+            let Some(subscription) = query::subscription(&after, &parsed.environment, &id)? else {
+                continue;
+            };
+            let record = &subscription.value;
+            if !record.status().is_open()
+                || !sees_subscription(self.principal, &parsed.environment, record)?
+            {
+                continue;
+            }
+            self.record_deletion(Kind::Subscription.manifest_kind(), &id, &name, None)?;
+            let closing = retire(&after, &parsed.environment, &subscription, &[])?;
+            dry_run::merge(&mut after, &mut self.write, closing)?;
+        }
+        Ok(())
     }
 }

@@ -44,10 +44,13 @@ fn dry_run() -> ApplyRequest {
 
 /// Returns an API with the plan Gold, and with Partners as given.
 fn orders(path: &str, security: &str, status: &str) -> Value {
-    let plans = json!([
+    let mut plans = json!([
         {"id": "partners", "name": "Partners", "security": {"type": security}, "status": status},
         {"id": "gold", "name": "Gold", "security": {"type": "api-key"}, "status": "published"},
     ]);
+    if security == "key-less" {
+        plans[0]["paths"] = json!(["/"]);
+    }
     v2(with(api("orders", path), "spec.plans", plans))
 }
 

@@ -1,6 +1,7 @@
 //! A step in a shared policy group has the same verdict and the same result as inline.
 
 use serde_json::json;
+use tidegate_model::NoticeCode;
 use tidegate_policy::Phase;
 
 use super::{
@@ -50,6 +51,14 @@ fn differences(example: &Example, alter: fn(&mut Deployment<'_>)) -> Vec<String>
             case.api_type.runs(&example.declaration, case.phase) && example.is_supported();
         let agrees = match inline.warnings() {
             Some(warnings) => is_declared || !warnings.is_empty(),
+            // A script is for one phase.
+            None if inline
+                .notices
+                .iter()
+                .any(|notice| notice.code == NoticeCode::UnusedStep) =>
+            {
+                true
+            }
             None => !is_declared || Deployment::new(example, case, &inputs.good).is_excluded(),
         };
         if !agrees {

@@ -77,6 +77,7 @@ fn response(status: u16, media_type: &str, body: &str) -> String {
 
 pub fn settings() -> WorkerSettings {
     let mut settings = WorkerSettings::default();
+    settings.forwarding.trusted = "127.0.0.1".parse().unwrap();
     settings.services.geolocator = Some(Arc::new(LoopbackInFrance));
     settings
 }

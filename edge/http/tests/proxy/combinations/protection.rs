@@ -138,7 +138,7 @@ fn without_a_step_every_api_has_no_warning_and_forwards() {
 #[test]
 fn a_step_that_is_silently_skipped_is_noticed() {
     for (policy, case) in [
-        ("token-ratelimit", "Llm/Organization/request"),
+        ("token-ratelimit", "Llm/Plan/request"),
         ("message-filtering", "Message/Api/publish"),
         ("kafka-acl", "Kafka/Plan/interact"),
     ] {

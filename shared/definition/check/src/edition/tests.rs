@@ -445,10 +445,12 @@ fn an_expression_that_yaml_reads_as_a_comment_gets_a_warning() {
         ("#request.id\n    text", 0),
     ] {
         let text = format!(
-            "apiVersion: tidegate/v2\nkind: Group\nmetadata: {{name: a}}\nspec:\n  description: {value}\n"
+            "apiVersion: tidegate/v1\nkind: Group\nmetadata: {{name: a}}\nspec:\n  description: {value}\n"
         );
         let file = parse_file("a", text.as_bytes());
         assert_eq!(file.documents[0].1.notices().len(), warnings, "{value}");
+        let strict = parse_source("a", text.replace("/v1", "/v2").as_bytes());
+        assert_eq!(strict.is_err(), warnings > 0, "{value}");
     }
 }
 

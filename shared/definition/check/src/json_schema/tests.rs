@@ -114,15 +114,15 @@ fn checks_tests() {
 #[test]
 fn each_edition_has_its_own_defaults() {
     let schema = json_schema(manifests::all());
-    for (object, field) in [
-        ("failover", "idempotentOnly"),
-        ("step.rate-limit", "addHeaders"),
+    for (object, field, is_safe_default) in [
+        ("failover", "idempotentOnly", true),
+        ("step.rate-limit", "addHeaders", false),
     ] {
         let default =
             |name: &str| schema["definitions"][name]["properties"][field]["default"].as_bool();
         assert_eq!(
             [default(object), default(&format!("v2.{object}"))],
-            [Some(false), Some(true)]
+            [Some(is_safe_default), Some(true)]
         );
     }
 }

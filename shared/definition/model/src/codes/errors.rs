@@ -164,7 +164,7 @@ codes! {
             => "Change the content, or deploy it with `--force`.",
         RolloutInProgress = "ROLLOUT_IN_PROGRESS": "A rollout of the resource is in progress."
             => "Wait for the rollout, or end it with `tidegate rollout abort`.",
-        RolloutNotPossible = "ROLLOUT_NOT_POSSIBLE": "The change involves fetched values, which reach all edges at once, or its waves would split a tenant between two Kafka clusters, or store records that other edges cannot decrypt."
+        RolloutNotPossible = "ROLLOUT_NOT_POSSIBLE": "The change involves fetched values, which reach all edges at once, or its gates lack analytics. Or its waves would split a tenant between two Kafka clusters, or store records that other edges cannot decrypt."
             => "Deploy the change without waves. For encryption, deploy the change to `subscribe` first.",
         RolloutFinished = "ROLLOUT_FINISHED": "The rollout is no longer in progress."
             => "Read its outcome with `tidegate rollout status`.",

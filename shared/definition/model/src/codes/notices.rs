@@ -16,8 +16,6 @@ codes! {
             => "For a part, write `aud.toString().contains('a')`. For a whole audience, write `aud.containsAll({'a'})`, or `[].concat(aud).includes('a')` in a script.",
         BatchGrowth = "batch-growth": "A step can make a batch of Kafka records larger than its topic allows."
             => "Raise the topic's `max.message.bytes`; 4194304 is enough for clients with default settings. To remove the warning, then state the largest batch as `batchBytesMax` of `kafka-produce-rules` in the same flow.",
-        Conflict = "conflict": "Two documents have the same name, ID or route, so `apply` rejects them together."
-            => "Change one of the documents, or check and apply them separately.",
         Converted = "converted": "A setting of a v1 or v2 definition behaves differently after its conversion, or is dropped. Or an export of the previous release lacks a field whose default has changed."
             => "Check the converted definition, which `tidegate export` prints, and keep that in place of the old file.",
         Default = "default": "A value is not known, and the default is used in its place."
@@ -30,8 +28,6 @@ codes! {
             => "Correct the pattern. Write `*` for one segment and `**` for several.",
         InvalidUnused = "invalid-unused": "A closed plan, or a disabled flow, step or resource, has an invalid setting."
             => "Correct the setting before you enable that part, or remove the part.",
-        KeyInClear = "key-in-clear": "A provider's key is written in the definition."
-            => "Read the key from a secret or an encrypted property.",
         LeftOut = "left-out": "A field or document has no counterpart in Tidegate, and is not stored."
             => "Remove it from the file.",
         MisplacedStep = "misplaced-step": "A step of a shared policy group or of the organisation cannot work in its flow, or in an API that runs it."
@@ -121,8 +117,6 @@ codes! {
             => "Create a key with `tidegate key renew --subscription ID`.",
         NotPruned = "not-pruned": "No document describes a resource, but the caller may not delete it."
             => "Ask its owner to delete it, or add its document.",
-        SubscriptionNotPruned = "subscription-not-pruned": "The manifest of a subscription was removed, but pruning closes no subscription."
-            => "Close it with `tidegate subscription close ID`, or add its manifest again.",
         OtherEnvironment = "other-environment": "A list of members belongs to another environment."
             => "Apply the document in that environment, or change its `environment`.",
         OwnerNotTransferred = "owner-not-transferred": "The caller may not transfer an object to the `primaryOwner` of its specification."
@@ -149,8 +143,6 @@ codes! {
             => "To try other changes on a few edges first, deploy them separately.",
         RolloutKeepsPlan = "rollout-keeps-plan": "A rollout withdraws a keyless plan, which the edges outside its waves still serve."
             => "To close the plan on all edges at once, run `tidegate rollout promote`.",
-        RolloutWithoutAnalytics = "rollout-without-analytics": "A rollout has gates on traffic, but a version of the API has no analytics."
-            => "Watch this rollout yourself, and keep `analytics.enabled` on for later ones.",
         RouteTaken = "route-taken": "A path takes requests from another team's API, or loses requests to it."
             => "Choose another host or path, unless this is intended.",
         ShadowedName = "shadowed-name": "A name or ID also identifies another resource."

@@ -15,7 +15,7 @@ pub(in crate::admin::tests) fn with_gateway() -> Cluster {
         let documents = [
             manifest("User", tag, json!({})),
             role(tag),
-            members("environment", member),
+            with(members("environment", member), "metadata.name", tag),
         ];
         cluster.deploy(ADMIN, &documents).unwrap();
     }

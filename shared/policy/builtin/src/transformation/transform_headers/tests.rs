@@ -89,12 +89,17 @@ fn appends_after_existing_values() {
 }
 
 #[test]
+fn a_null_value_removes_the_header_of_the_client() {
+    let configuration = json!({"addHeaders": [{"name": "Cookie", "value": "{#nothing}"}]});
+    assert_eq!(names(&after(&configuration)), ["x-tenant"]);
+}
+
+#[test]
 fn null_and_missing_fields_change_nothing() {
     for configuration in [
         json!({}),
         json!({"addHeaders": null, "removeHeaders": null, "whitelistHeaders": []}),
         json!({"addHeaders": [{"name": "Cookie"}], "removeHeaders": [" "]}),
-        json!({"addHeaders": [{"name": "Cookie", "value": "{#nothing}"}]}),
     ] {
         assert_eq!(names(&after(&configuration)), ["cookie", "x-tenant"]);
     }

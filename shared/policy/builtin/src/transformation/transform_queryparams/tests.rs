@@ -78,12 +78,12 @@ fn values_stay_raw_but_cannot_end_the_query_or_begin_a_parameter() {
 }
 
 #[test]
-fn null_and_failing_values_change_nothing() {
+fn a_null_or_failing_value_removes_the_parameter_of_the_client() {
     for value in ["{#nothing}", "{#nothing.name}"] {
         let configuration = json!({"addQueryParameters": [
             {"name": "a", "value": value}, {"name": "a"}, {"name": " ", "value": "1"}
         ]});
-        assert_eq!(after("a=1", &configuration), "a=1", "{value}");
+        assert_eq!(after("a=1&b=2", &configuration), "b=2", "{value}");
     }
 }
 

@@ -66,7 +66,9 @@ pub(super) fn behaviour(canonical: &Value) -> Vec<String> {
     }
     lines.extend(api.properties.iter().map(|one| one.value.clone()));
     lines.extend(format!("{api:#?}").lines().map(str::to_owned));
-    lines
+    // Equal limits without a key share a counter, and an export gives that counter a name.
+    let unnamed = |line: String| line.replace(r#"key: Some(\"shared\")"#, "key: None");
+    lines.into_iter().map(unnamed).collect()
 }
 
 fn show(value: &dyn Debug) -> String {
