@@ -75,8 +75,10 @@ def apis() -> Iterator[Api]:
         "allowMethods": ["*"],
         "allowHeaders": ["*"],
     }
-    listed = Differs("`allowHeaders` has `*`", "header.access-control-allow-headers", "*", "*\nX-Z")
-    yield from both("any", anything, [*usual, simple("null"), preflight("PURGE", "X-Z", differs=[VARY, listed])])
+    yield from both("any", anything, [*usual, simple("null"), preflight("PURGE", "X-Z"), listing("X-Z, Authorization")])
+    yield from both(
+        "credentials", anything | {"allowOrigin": [ORIGIN], "allowCredentials": True}, [*usual, listing("X-Z")]
+    )
     yield from both("pattern", {"allowOrigin": [r"https://.*\.example"]}, [*usual, *origins])
     yield from both("policies", {"runPolicies": True}, [*usual, *rejected])
     yield from both(
@@ -129,6 +131,11 @@ def endpoint_headers() -> list[Case]:
         Case(headers={"Origin": ORIGIN}, reply=reply, differs=removed),
         Case(headers={"Origin": "null"}, reply=reply),
     ]
+
+
+def listing(names: str) -> Case:
+    listed = Differs("`allowHeaders` has `*`", "header.access-control-allow-headers", "*", f"*\n{names}")
+    return preflight("PURGE", names, differs=[VARY, listed])
 
 
 def ignored(name: str, gravitee: str, tidegate: str | None = None) -> Differs:

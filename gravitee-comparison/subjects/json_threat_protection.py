@@ -53,7 +53,7 @@ def apis() -> Iterator[Api]:
             Case("", "POST", {"Content-Type": "application/json"}, "{"),
             Case("", "POST", {"Content-Type": "application/json", "Accept": "application/json"}, "{"),
             Case("", "POST", SHOW_KEY, "[1,2,3]", differs=[stricter]),
-            post("{", stricter, media_type="text/plain"),
+            post("{", Differs(ROW, "status", 200, 415), media_type="text/plain"),
             post("{", stricter, media_type="application/json; charset=utf-8"),
             post("{", stricter, media_type="application/problem+json"),
         ),

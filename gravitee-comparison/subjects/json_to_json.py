@@ -75,7 +75,7 @@ def options() -> dict[str, Variant]:
                 post("1.50"),
                 post("1e2"),
                 respelled("0.0001", "1.0E-4", "0.0001"),
-                respelled("1" * 21, "1" * 21, "1.1111111111111111e+20"),
+                post("1" * 21),
             ],
         ),
     }

@@ -110,7 +110,9 @@ def apis() -> Iterator[Api]:
     endless = sending(GOOD, Differs("A token has no `exp`", "status", 200, 401))
     yield api("expiry", {"requireExpiry": None}, [endless, sending(GOOD | {"exp": FUTURE})])
     yield from keys()
-    hidden = [sending(GOOD), Case(f"?access_token={token(GOOD)}")]
+    query = f"?access_token={token(GOOD)}"
+    removed = Differs("`jwt`", "endpoint.target", f"/backend{query}", "/backend")
+    hidden = [sending(GOOD), Case(query, differs=[removed])]
     yield api("hidden", {"propagateAuthHeader": False, "extractClaims": True}, hidden)
     named: list[Json] = [
         GOOD,

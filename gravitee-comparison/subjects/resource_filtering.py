@@ -1,11 +1,13 @@
 """`resource-filtering`: its options, and generated Ant patterns."""
 
-from collections.abc import Iterator, Sequence
+import re
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from random import Random
 
 from harness.definitions import flow, step, v4
 from harness.model import REJECTED, Api, Case, Differs, Json
+from subjects import _ant
 
 ROW = "`resource-filtering`"
 # Segments of patterns, each with texts that match it or nearly do.
@@ -49,7 +51,7 @@ def apis() -> Iterator[Api]:
         yield filters(name, [entry for entry in entries if not denies_only_one_segment(entry)])
     for name, pattern in (("rest", "/{id:.*}"), ("expression", "/{#request.method}")):
         yield filters(f"resource-{name}", [({"blacklist": [rule(pattern)]}, [differing("/a", 403, REJECTED)])])
-    yield filters("resource-options", list(options()))
+    yield filters("resource-options", list(options("resource-options")))
     yield filters(
         "resource-no-pattern",
         [({"blacklist": [{"methods": ["GET"]}]}, [differing("/a", 405, REJECTED)])],
@@ -77,10 +79,22 @@ def generate(name: str, random: Random) -> Entry:
         parts = random.choice([parts, parts, parts, parts[:-1], [*parts, "a"]])
         paths.append("".join(f"/{part}" for part in parts if part) + random.choice(endings))
     kind = random.choice(["whitelist", "blacklist"])
+    if kind == "blacklist":
+        return blacklist(name, pattern, dict.fromkeys(paths))
     return {kind: [rule(pattern)]}, [
-        differing(path, 200, 403) if kind == "whitelist" and (pattern, path) in IN_CONTEXT else Case(path)
-        for path in dict.fromkeys(paths)
+        differing(path, 200, 403) if (pattern, path) in IN_CONTEXT else Case(path) for path in dict.fromkeys(paths)
     ]
+
+
+def blacklist(name: str, pattern: str, targets: Iterable[str]) -> Entry:
+    """Only Tidegate denies a path that Gravitee would deny in another letter case, or without its final slash."""
+    cases = []
+    for target in targets:
+        path = target.partition("?")[0]
+        exact = _ant.matches(pattern, f"/{name}", path)
+        loose = any(_ant.matches(pattern, f"/{name}", each, re.IGNORECASE) for each in (path, path.removesuffix("/")))
+        cases.append(differing(target, 200, 403) if loose and not exact else Case(target))
+    return {"blacklist": [rule(pattern)]}, cases
 
 
 def denies_only_one_segment(entry: Entry) -> bool:
@@ -88,7 +102,7 @@ def denies_only_one_segment(entry: Entry) -> bool:
     return any(each["pattern"].endswith(("{*rest}", "{id:.*}")) for each in entry[0].get("blacklist", []))
 
 
-def options() -> Iterator[Entry]:
+def options(name: str) -> Iterator[Entry]:
     grid = [Case(path, method) for path in ("/a", "/a/b", "/c") for method in ("GET", "DELETE")]
     yield {}, grid[:1]
     yield {"whitelist": [], "blacklist": []}, grid[:1]
@@ -98,10 +112,9 @@ def options() -> Iterator[Entry]:
     yield {"whitelist": [rule("/a/**")], "blacklist": [rule("/a/b", "DELETE")]}, grid
     yield {"blacklist": [rule("/**", "OTHER")]}, [Case("/a", "PURGE"), Case("/a")]
     for pattern in ("", "/", "/*", "/*/", "/**", "/{id}", "/{}", "/{a"):
-        yield (
-            {"blacklist": [rule(pattern)]},
-            [Case(path) for path in ("", "/", "/a", "/a/", "/a?b=/c")],
-        )
+        yield blacklist(name, pattern, ("", "/", "/a", "/a/", "/a?b=/c"))
+    for pattern in ("/admin", "/admin/"):
+        yield blacklist(name, pattern, ("/admin", "/admin/", "/Admin", "/Admin/", "/admins"))
     yield (
         {"blacklist": [rule("/users/{id}/secrets")]},
         [Case("/users/7/secrets"), Case("/users//7/secrets")],

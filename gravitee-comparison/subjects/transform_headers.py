@@ -31,6 +31,7 @@ DIFFERENCES = {
         kept_ids("request-id", "transaction-id"),
     ),
     **dict.fromkeys(("response-whitelist", "response-whitelist-removed"), kept_ids("client-identifier")),
+    "request-null": [Differs("`transform-headers`", "endpoint.header.x-a", "1\n2", None)],
     "response-failing": [
         Differs("A response step fails", "header.x-a", "1\n2", None),
         Differs("A response step fails", "header.x-b", "b", None),

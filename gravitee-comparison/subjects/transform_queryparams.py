@@ -7,7 +7,8 @@ from harness.model import Api, Case, Differs, Json
 from subjects._policies import FAILING, NULL, named, policy_api
 
 ROW = "`transform-queryparams`"
-QUERIES = ["", "?a=1", "?a=1&a=2&b=3", "?b=x%20y+z&a", "?A=1&c="]
+CAPITAL = "?A=1&c="
+QUERIES = ["", "?a=1", "?a=1&a=2&b=3", "?b=x%20y+z&a", CAPITAL]
 
 
 def adding(values: dict[str, str | None], append: bool = False) -> Json:
@@ -24,9 +25,15 @@ def forwarded(key: str, query: str, gravitee: str, tidegate: str) -> Case:
     )
 
 
+def replacing(key: str, values: dict[str, str | None], added: str) -> Variant:
+    """A step that sets `a` also removes the client's `A`."""
+    capital = forwarded(key, CAPITAL, f"{CAPITAL}&{added}", f"?c=&{added}")
+    return variant(adding(values), *(capital if query == CAPITAL else Case(query) for query in QUERIES))
+
+
 def apis() -> Iterator[Api]:
     table = {
-        "set": variant(adding({"a": "new", "z": "{#request.method}"})),
+        "set": replacing("set", {"a": "new", "z": "{#request.method}"}, "a=new&z=GET"),
         "append": variant(
             adding({"a": "new"}, append=True),
             Case(),
@@ -34,8 +41,15 @@ def apis() -> Iterator[Api]:
             forwarded("append", "?a=1&b", "?a=1&a=new&b", "?a=1&b&a=new"),
         ),
         "spaces": variant(adding({"x y": "1 2", "z": "%41+/?=:@,"})),
-        "empty": variant(adding({"a": "", "b": None, " ": "blank"})),
-        "null": variant(adding({"a": FAILING, "z": NULL})),
+        "empty": replacing("empty", {"a": "", "b": None, " ": "blank"}, "a="),
+        "null": variant(
+            adding({"a": FAILING, "z": NULL}),
+            Case(),
+            *(
+                forwarded("null", query, query, rest)
+                for query, rest in zip(QUERIES[1:], ("", "?b=3", "?b=x%20y+z", "?c="), strict=True)
+            ),
+        ),
         "copy": variant(adding({"z": "{#request.params['b']}"})),
         "remove": variant({"removeQueryParameters": ["a", "none", ""]}),
         "remove-added": variant(adding({"z": "1"}) | {"removeQueryParameters": ["z"]}),

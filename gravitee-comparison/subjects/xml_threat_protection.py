@@ -84,7 +84,7 @@ def apis() -> Iterator[Api]:
         "types": limiting(
             unlimited,
             Case("", "POST", {"Content-Type": "text/xml"}, "<a>"),
-            post("<a>", stricter, media_type="text/plain"),
+            post("<a>", Differs(ROW, "status", 200, 415), media_type="text/plain"),
             *(post("<a>", media_type=each) for each in ("application/xml", "application/soap+xml")),
             post("<a>", stricter, media_type="text/xml; charset=utf-8"),
         ),
