@@ -42,7 +42,7 @@ fn a_promotion_keeps_subscribed_plans_and_copies_only_current_members() -> anyho
     assert!(promoted.contains("plan-kept-open"), "{promoted}");
     assert_eq!(statuses()?, ["published", "published"]);
     admin.ok("promote shop --to prod --close-plans")?;
-    assert_eq!(statuses()?, ["closed", "published"]);
+    assert_eq!(statuses()?, ["CLOSED", "published"]);
     Ok(())
 }
 

@@ -147,15 +147,21 @@ fn check_kafka_cluster(edge: &Edge) -> anyhow::Result<()> {
 
 /// After their upgrade step, released tests pass, released files apply, and their subscription still has its manager.
 fn check_manifests(system: &System) -> anyhow::Result<()> {
-    let guarded = system.data_dir().join(MANIFESTS).join("guarded.yaml");
-    let released = std::fs::read_to_string(&guarded)?;
-    std::fs::write(
-        &guarded,
-        released.replace(
-            "security: key-less, rate",
-            "security: key-less, paths: [/], rate",
+    for (name, released, upgraded) in [
+        (
+            "guarded.yaml",
+            "key-less, rate",
+            "key-less, paths: [/], rate",
         ),
-    )?;
+        // A missing header is now denied by the guard, instead of failing its condition.
+        ("guarded.test.yaml", "status: 500", "status: 403"),
+    ] {
+        let file = system.data_dir().join(MANIFESTS).join(name);
+        std::fs::write(
+            &file,
+            std::fs::read_to_string(&file)?.replace(released, upgraded),
+        )?;
+    }
     run_tests(system)?;
     let folder = system.data_dir().join(MANIFESTS).display().to_string();
     let applied = system.run(&[

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use tidegate_model::NoticeCode;
 use tidegate_proto::admin::v1::{
     ApplyRequest, ApplyResponse, ApplyResult, TextDocument, api_service_client::ApiServiceClient,
     apply_result::Outcome,

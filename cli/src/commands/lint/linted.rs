@@ -74,8 +74,9 @@ impl Linted {
 
     /// Prints the findings and fails, but only if there is a violation.
     pub(crate) fn require_valid(&self, format: Format) -> Result<(), Failure> {
-        self.report
-            .outcome(false)
-            .or_else(|_invalid| self.print(format, false))
+        if self.violation_lines().is_empty() {
+            return Ok(());
+        }
+        self.print(format, false)
     }
 }

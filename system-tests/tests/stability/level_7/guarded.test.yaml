@@ -20,4 +20,4 @@ spec:
         upstream: {calls: 1, method: POST, path: /guarded/7, query: {page: '2'}, bodyContains: [tea]}
     - name: fails without a header
       request: {path: /guarded, headers: {X-Organization: staff, X-Api: staff}}
-      expect: {status: 500, upstream: {calls: 0}}
+      expect: {status: 403, upstream: {calls: 0}}

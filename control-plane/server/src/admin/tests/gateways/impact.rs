@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_control_admin_core::testing::assert_rejected;
-use tidegate_control_rights::{Member, Membership, Target};
+use tidegate_control_rights::{Declaration, Member, Membership, Target};
 use tidegate_proto::admin::v1::ApplyRequest;
 use tidegate_state::UserId;
 
@@ -164,14 +164,11 @@ fn pruning_members_leaves_a_controller_only_its_own_role() {
     assert_eq!(codes(pruned), ["unlisted-member"]);
     let target = Target::in_environment(ENV);
     let left = Membership::all_in(&cluster.state, &target).unwrap();
-    assert_eq!(
-        left,
-        [Membership::new(
-            target,
-            Member::User(UserId::unchecked(user)),
-            [own]
-        )]
-    );
+    let expected = Membership {
+        declared_in: Some(Declaration::Members("members".to_owned())),
+        ..Membership::new(target, Member::User(UserId::unchecked(user)), [own])
+    };
+    assert_eq!(left, [expected]);
     assert_eq!(
         codes(cluster.draft(ADMIN, &[holding(&["PUBLISHER"])])),
         ["managed"]
