@@ -55,9 +55,18 @@ impl Identity {
     /// Fails if the state cannot be read.
     pub fn principal<'a>(&self, state: &'a dyn StateReader) -> Result<Principal<'a>, ReadError> {
         self.user()
-            .map_or(Ok(Principal::unrestricted(state)), |name| {
+            .map_or(Ok(self.principal_of_role(state)), |name| {
                 Principal::user(state, &name)
             })
+    }
+
+    /// Returns the caller without the limits that memberships set.
+    pub fn principal_of_role<'a>(&self, state: &'a dyn StateReader) -> Principal<'a> {
+        if self.role == Role::Viewer {
+            Principal::viewer(state)
+        } else {
+            Principal::unrestricted(state)
+        }
     }
 }
 

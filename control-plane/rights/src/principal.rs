@@ -27,6 +27,7 @@ pub struct Principal<'a> {
     is_admin: bool,
     /// Whether the memberships that follow from claims of the OpenID provider are left out.
     ignores_mapped: bool,
+    is_viewer: bool,
 }
 
 impl fmt::Debug for Principal<'_> {
@@ -62,7 +63,21 @@ impl<'a> Principal<'a> {
             members: Vec::new(),
             is_admin: true,
             ignores_mapped: false,
+            is_viewer: false,
         }
+    }
+
+    /// Returns the caller of a viewer's token. It has every right, and the methods that it may call only read.
+    pub fn viewer(state: &'a dyn StateReader) -> Self {
+        Self {
+            is_viewer: true,
+            ..Self::unrestricted(state)
+        }
+    }
+
+    /// Returns whether the caller can change nothing, whatever its rights say.
+    pub fn is_viewer(&self) -> bool {
+        self.is_viewer
     }
 
     /// Reads the groups of the user `name`.
@@ -78,6 +93,7 @@ impl<'a> Principal<'a> {
             members: [user].into_iter().chain(groups).collect(),
             is_admin: false,
             ignores_mapped: false,
+            is_viewer: false,
         };
         principal.is_admin = has_admin(&principal.memberships(&Target::Organization)?);
         Ok(principal)
@@ -96,6 +112,7 @@ impl<'a> Principal<'a> {
             members: vec![member.clone()],
             is_admin: false,
             ignores_mapped: false,
+            is_viewer: false,
         };
         group.is_admin = has_admin(&group.memberships(&Target::Organization)?);
         Ok(group)
@@ -114,6 +131,7 @@ impl<'a> Principal<'a> {
             members: vec![user.clone()],
             is_admin: false,
             ignores_mapped: true,
+            is_viewer: false,
         };
         for group in groups {
             if !principal

@@ -194,7 +194,7 @@ impl Call {
         state: &'a dyn StateReader,
     ) -> Result<Principal<'a>, AdminError> {
         let Authority::User(call) = &self.authority else {
-            return Ok(Principal::unrestricted(state));
+            return Ok(self.identity.principal_of_role(state));
         };
         // This state may be newer than the one that the token was checked on.
         self.identity.check(state, now_ms())?;

@@ -5,11 +5,11 @@ use std::{collections::HashSet, ptr};
 use serde_json::Value;
 use tidegate_control_rights::{Principal, Target};
 use tidegate_model::{
-    Kind, Violation,
+    Kind, SecretName, Violation,
     access::{Action, Permission},
     schema::Secrecy,
 };
-use tidegate_policies::secrets::{SecretValue, visit_secrets};
+use tidegate_policies::secrets::{SecretValue, is_literal, visit_secrets};
 use tidegate_sealing::is_sealed;
 use tidegate_state::ReadError;
 
@@ -19,6 +19,9 @@ const CHANGED_MASK: &str = "<hidden secret, changed>";
 
 /// Returns whether the caller may edit a part of `target`, and so has to send its whole document back.
 pub fn sees_secrets(principal: &Principal<'_>, target: &Target) -> Result<bool, ReadError> {
+    if principal.is_viewer() {
+        return Ok(false);
+    }
     for permission in [
         Permission::Definition,
         Permission::GatewayDefinition,
@@ -132,7 +135,27 @@ impl Secrets {
                 addresses.insert(ptr::from_ref(secret.value));
             }
         });
-        Self(addresses)
+        let mut secrets = Self(addresses);
+        secrets.add_entries(document);
+        secrets
+    }
+
+    /// Adds the values of headers, attributes and properties whose names may mean a secret, such as `X-Backend-Key`.
+    fn add_entries(&mut self, value: &Value) {
+        match value {
+            Value::Array(items) => items.iter().for_each(|item| self.add_entries(item)),
+            Value::Object(fields) => {
+                let label = value["name"].as_str().or(value["key"].as_str());
+                let entry = &value["value"];
+                if label.is_some_and(|label| SecretName::Possible.matches(label))
+                    && entry.as_str().is_some_and(|text| is_plain_text(text) && !is_public(text))
+                {
+                    self.0.insert(ptr::from_ref(entry));
+                }
+                fields.values().for_each(|field| self.add_entries(field));
+            }
+            _ => {}
+        }
     }
 
     fn contains(&self, value: &Value) -> bool {
@@ -141,13 +164,17 @@ impl Secrets {
 }
 
 fn is_hidden(secret: &SecretValue<'_>) -> bool {
-    let text = secret.text;
-    // A field that may hold a secret may also hold a setting, a location or a public key.
-    let is_public = matches!(text, "true" | "false")
-        || ["http://", "https://", "/", "-----BEGIN "]
-            .iter()
-            .any(|start| text.starts_with(start));
-    secret.is_literal() && !is_sealed(text) && (secret.secrecy == Secrecy::Secret || !is_public)
+    is_plain_text(secret.text) && (secret.secrecy == Secrecy::Secret || !is_public(secret.text))
+}
+
+fn is_plain_text(text: &str) -> bool {
+    !text.is_empty() && is_literal(text) && !is_sealed(text)
+}
+
+/// A field that may hold a secret may also hold a setting, a location or a public key.
+fn is_public(text: &str) -> bool {
+    let starts = ["http://", "https://", "/", "-----BEGIN "];
+    matches!(text, "true" | "false") || starts.iter().any(|start| text.starts_with(start))
 }
 
 /// Visits each scalar of `value` with the one at its place in `other`.
@@ -217,6 +244,10 @@ mod tests {
             (
                 json!({"endpointGroups": [store]}),
                 "endpointGroups[0].sharedConfiguration.ssl.keyStore.password",
+            ),
+            (
+                with_header("X-Backend-Key", "hush"),
+                "flows[0].request[0].configuration.addHeaders[0].value",
             ),
             (
                 with_header("Authorization", "Bearer hush"),

@@ -22,6 +22,7 @@ fn only_an_editor_reads_a_secret() -> anyhow::Result<()> {
     let guess = system.write("guess.yaml", &with_secret("third-hush"))?;
     for (caller, line) in [
         (&viewer, "export pay".to_owned()),
+        (&viewer, "describe api pay".to_owned()),
         (&viewer, "export pay --format gravitee".to_owned()),
         (&viewer, format!("diff --live -f {guess}")),
         (&admin, "compare pay --from 1".to_owned()),

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, net::IpAddr};
 
 use serde_json::Value;
 use tidegate_model::{FindingCode, Kind, schema::Secrecy};
-use tidegate_policies::secrets::visit_secrets;
+use tidegate_policies::secrets::{is_literal, visit_secrets};
 use url::Url;
 
 /// Returns the advice for a definition.
@@ -32,12 +32,23 @@ fn find_connections(name: &str, value: &Value, found: &mut BTreeSet<FindingCode>
             .iter()
             .for_each(|item| find_connections(name, item, found)),
         (_, Value::Object(fields)) if fields.get("enabled") != Some(&Value::Bool(false)) => {
+            if has_literal_hmac_key(value) {
+                found.insert(FindingCode::SecretInDefinition);
+            }
             for (name, field) in fields {
                 find_connections(name, field, found);
             }
         }
         _ => {}
     }
+}
+
+/// The schema does not mark the key of a JWT as secret, because with other algorithms it is public.
+fn has_literal_hmac_key(configuration: &Value) -> bool {
+    let text = |field: &str| configuration[field].as_str();
+    text("signature").is_some_and(|algorithm| algorithm.starts_with("HMAC"))
+        && text("publicKeyResolver").is_none_or(|resolver| resolver == "GIVEN_KEY")
+        && text("resolverParameter").is_some_and(is_literal)
 }
 
 /// Whether calls of a URL leave the machine without TLS.

@@ -45,7 +45,7 @@ pub(super) fn may_edit(
         ops: &[],
         created: BTreeSet::new(),
     };
-    change_asset(&check, environment, asset.kind(), &asset.id, Action::Update).is_ok()
+    !principal.is_viewer() && change_asset(&check, environment, asset.kind(), &asset.id, Action::Update).is_ok()
 }
 
 fn put_asset(

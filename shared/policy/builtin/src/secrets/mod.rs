@@ -14,4 +14,4 @@ pub use fields::is_store_or_proxy_field;
 pub use find::{SecretField, find_secrets, misplaced_secrets};
 pub use keys::{KeyField, find_keys};
 pub use marks::is_marked;
-pub use values::{SecretValue, mask_user_info, redact_violations, visit_secrets};
+pub use values::{SecretValue, is_literal, mask_user_info, redact_violations, visit_secrets};

@@ -31,8 +31,14 @@ impl SecretValue<'_> {
     /// Whether it is the secret itself, rather than an expression or a reference.
     #[must_use]
     pub fn is_literal(&self) -> bool {
-        !self.text.contains("{#") && !self.text.starts_with("secret://")
+        is_literal(self.text)
     }
+}
+
+/// Returns whether a text stands for itself, and is no expression or reference.
+#[must_use]
+pub fn is_literal(text: &str) -> bool {
+    !text.contains("{#") && !text.starts_with("secret://")
 }
 
 impl std::fmt::Debug for SecretValue<'_> {

@@ -1,7 +1,7 @@
 //! Applies the edits that do not change what the reader makes of a manifest.
 
 use serde_json::Value;
-use tidegate_model::{Api, Kind, SourceDocument, api::Flow, schema::Shape};
+use tidegate_model::{Api, Kind, SourceDocument, schema::Shape};
 
 use super::{
     edit::{Edit, SPEC},
@@ -80,7 +80,7 @@ fn apply_neutral(manifest: &mut Value, meaning: &Meaning, edits: &[Edit]) {
         for edit in batch {
             edit.apply(&mut edited[SPEC]);
         }
-        if Meaning::of(&edited).is_some_and(|other| meaning.is_kept_by(other)) {
+        if Meaning::of(&edited).as_ref() == Some(meaning) {
             *manifest = edited;
         } else if batch.len() > 1 {
             let (first, second) = batch.split_at(batch.len() / 2);
@@ -112,24 +112,5 @@ impl Meaning {
             SourceDocument::Asset(asset) => Some(Self::Canonical(asset.canonical)),
             _ => None,
         }
-    }
-
-    fn is_kept_by(&self, mut other: Self) -> bool {
-        if let (Self::Api(own), Self::Api(new)) = (self, &mut other) {
-            ignore_new_name(&own.flows, &mut new.flows);
-            for (own, new) in own.plans.iter().zip(&mut new.plans) {
-                ignore_new_name(&own.flows, &mut new.flows);
-            }
-        }
-        *self == other
-    }
-}
-
-/// A flow without a name may get that of a short form, because only traces and the console show it.
-fn ignore_new_name(before: &[Flow], after: &mut [Flow]) {
-    if let (Some(before), Some(after)) = (before.first(), after.first_mut())
-        && before.name.is_empty()
-    {
-        after.name.clear();
     }
 }

@@ -31,6 +31,7 @@ fn short_manifests_are_exported_as_they_were_written() {
         "{path: /orders, target: 'http://a.test', plans: [{name: Partners, security: api-key, rateLimit: 100/minute}]}",
         "{host: a.test, path: /a, target: ['http://a.test', 'http://b.test'], request: [{policy: mock}], failover: {enabled: true}, \
           plans: [{name: p, id: p, security: api-key, rateLimit: 20/10 seconds, quota: 10000/day}]}",
+        "{path: /a, target: 'http://a.test', flows: [{request: [{policy: mock}]}], plans: [{name: p, security: api-key}]}",
         "{type: mcp-proxy, path: /a, target: 'http://a.test', plans: [{name: p, security: key-less, rateLimit: 5/hour}]}",
     ] {
         let written = manifest("v2", spec);
