@@ -18,6 +18,10 @@ pub struct ResourceFilteringConfig {
     #[schemars(with = "Option<Vec<ResourceConfig>>")]
     #[schemars(extend("x-deny-list" = true))]
     pub blacklist: Vec<ResourceConfig>,
+    /// Whether a pattern of the blacklist also matches the paths below it, and `/admin/*` also matches `/admin`.
+    #[schemars(extend("default" = false, "x-v2-default" = true, "x-since" = 9))]
+    #[schemars(extend("x-applies" = {"with": "blacklist"}))]
+    pub blacklist_subpaths: Option<bool>,
     /// Ignored: paths are always compared in every form in which an endpoint may interpret them.
     pub normalize_request_path: Option<bool>,
     /// Ignored: `%2F` is always also treated as a slash.

@@ -12,10 +12,10 @@ pub struct InterruptConfig {
     /// When the step runs. By default, in the phase that contains it.
     #[serde(default)]
     pub scope: Option<InterruptScope>,
-    /// Status of the error response, from 300 to 599. Default 500.
+    /// Status of the error response, from 300 to 599.
     #[serde(default)]
     #[schemars(range(min = 300, max = 599))]
-    #[schemars(extend("default" = 500))]
+    #[schemars(extend("default" = 500, "x-v2-default" = 403))]
     #[schemars(extend("x-access-neutral" = true))]
     pub status_code: Option<u16>,
     /// Key that response templates select by.

@@ -15,6 +15,10 @@ pub struct JsonValidationConfig {
     /// The JSON schema as text; without `$schema` it is read as draft 4.
     #[schemars(extend("contentMediaType" = "application/json"))]
     pub schema: String,
+    /// Whether a `POST`, `PUT` or `PATCH` request without a body is rejected.
+    #[serde(default)]
+    #[schemars(extend("default" = false, "x-v2-default" = true, "x-since" = 9))]
+    pub require_body: Option<bool>,
     /// Body of the rejection as JSON, with expressions.
     #[serde(default)]
     #[schemars(extend("x-access-neutral" = true))]

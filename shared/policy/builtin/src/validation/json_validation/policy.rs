@@ -4,7 +4,7 @@ use std::error::Error;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use http::StatusCode;
+use http::{Method, StatusCode};
 use jsonschema::{Draft, Retrieve, Uri};
 use serde_json::Value;
 use tidegate_expression::{Template, Text};
@@ -58,6 +58,7 @@ impl PolicyKind for JsonValidation {
         let policy = Validation {
             schema: Arc::new(compile_with(&config.schema, &[], Formats::Extended)?),
             error_message,
+            requires_body: config.require_body.unwrap_or(false),
             allows_invalid_responses: config.straight_respond_mode.unwrap_or(false),
         };
         Ok(on_either_half(policy, needs))
@@ -155,6 +156,7 @@ impl Retrieve for ReferenceRetriever {
 struct Validation {
     schema: Arc<Schema>,
     error_message: Option<Template>,
+    requires_body: bool,
     allows_invalid_responses: bool,
 }
 
@@ -217,12 +219,10 @@ impl EitherHalf for Validation {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        // As in the reference engine, a missing body is not validated. An empty message would reach the broker.
-        let is_published = half == MessageSide::Request && exchange.message.is_some();
-        let Some(body) = half
-            .json_body(exchange)
-            .or_else(|| is_published.then(|| LazyDocument::new(Bytes::new())))
-        else {
+        let Some(body) = half.json_body(exchange).or_else(|| {
+            self.needs_body(half, exchange)
+                .then(|| LazyDocument::new(Bytes::new()))
+        }) else {
             return Progress::CONTINUE;
         };
         Progress::waiting(async move {
@@ -238,6 +238,17 @@ impl EitherHalf for Validation {
 }
 
 impl Validation {
+    /// Returns whether a missing body is invalid. An empty message always is, because it would reach the broker.
+    fn needs_body(&self, half: MessageSide, exchange: &Exchange) -> bool {
+        let has_body = |method: &Method| matches!(*method, Method::POST | Method::PUT | Method::PATCH);
+        let is_write = || {
+            has_body(&exchange.request.method)
+                || exchange.overridden_method().as_ref().is_some_and(has_body)
+        };
+        half == MessageSide::Request
+            && (exchange.message.is_some() || (self.requires_body && is_write()))
+    }
+
     fn outcome(
         &self,
         half: MessageSide,

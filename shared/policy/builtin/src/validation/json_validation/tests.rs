@@ -259,3 +259,24 @@ fn a_keyword_that_draft_4_ignores_gets_a_warning() {
         assert_eq!(report.notices.len(), count, "{schema}");
     }
 }
+
+#[test]
+fn a_required_body_is_missed_only_in_a_request_that_writes() {
+    for (is_required, method, phase, passes) in [
+        (true, "POST", Phase::Request, false),
+        (true, "PUT", Phase::Request, false),
+        (true, "PATCH", Phase::Request, false),
+        (true, "GET", Phase::Request, true),
+        (true, "DELETE", Phase::Request, true),
+        (true, "POST", Phase::Response, true),
+        (false, "POST", Phase::Request, true),
+    ] {
+        let configuration = json!({"schema": r#"{"required": ["id"]}"#, "requireBody": is_required});
+        let mut exchange = exchange();
+        exchange.request.method = method.parse().unwrap();
+        exchange.request.content = Bytes::new().into();
+        exchange.response.content = Bytes::new().into();
+        let outcome = run(NAME, &configuration, phase, &mut exchange);
+        assert_eq!(outcome.is_continue(), passes, "{method} {configuration}");
+    }
+}
