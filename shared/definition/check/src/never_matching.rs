@@ -6,7 +6,7 @@ use tidegate_model::{
     field_path,
 };
 
-use crate::{lint::Lint, wildcard_origins::origin_pattern};
+use crate::{lint::Lint, patterns::has_regex_syntax, wildcard_origins::origin_pattern};
 
 /// Keys that other gateways, or steps of these policies, give to a missing credential. No plan does.
 const KEYS_OF_STEPS: [(&str, &str); 6] = [
@@ -62,6 +62,8 @@ pub(crate) fn check_selectors(flow: &Flow, path: &str, notices: &mut Vec<Notice>
         {
             let path = format!("{path}.selectors[{index}].path");
             let found = wildcard_segment(pattern, &path)
+                .or_else(|| file_wildcard(pattern, &path))
+                .or_else(|| query(pattern, &path))
                 .or_else(|| final_wildcard(pattern, *path_operator, &path));
             notices.extend(found);
         }
@@ -76,6 +78,33 @@ fn wildcard_segment(pattern: &str, path: &str) -> Option<Notice> {
         "the path is a regular expression, in which `/*` stands for slashes and not for a segment";
     let remedy = format!("Write `{start}/:name/{rest}`.");
     Some(mistake(path.to_owned(), message, remedy))
+}
+
+/// After a regular expression such as `/.*`, the same text can match.
+fn file_wildcard(pattern: &str, path: &str) -> Option<Notice> {
+    let (start, rest) = pattern.split_once("/*")?;
+    let ending = rest.trim_start_matches('\\').strip_prefix('.')?;
+    let is_extension = ending.starts_with(|letter: char| letter.is_alphanumeric() || letter == '(');
+    (is_extension && !has_regex_syntax(start)).then(|| {
+        let message =
+            "the path is a regular expression, in which `/*` stands for slashes and not for a name";
+        let remedy = format!(r"Write `{start}/.*\.{ending}`.");
+        mistake(path.to_owned(), message, remedy)
+    })
+}
+
+fn query(pattern: &str, path: &str) -> Option<Notice> {
+    let (start, query) = pattern.split_once('?')?;
+    let (name, _) = query.split_once('=')?;
+    let is_name = !name.is_empty() && !name.contains('/') && !has_regex_syntax(name);
+    let start = start.trim_end_matches('\\');
+    (is_name && !has_regex_syntax(start)).then(|| {
+        let message = "a selector's path is compared without the query";
+        let remedy = format!(
+            "Write `{start}`, and test `#request.params['{name}']` in the `condition` of a selector."
+        );
+        mistake(path.to_owned(), message, remedy)
+    })
 }
 
 /// With another operator, the paths below match without the `*`.

@@ -78,3 +78,8 @@ pub(crate) fn selector_pattern(path: &str) -> String {
     }
     pattern
 }
+
+/// Returns whether a part of a selector's path is more than plain text. A dot alone is taken for the character.
+pub(crate) fn has_regex_syntax(text: &str) -> bool {
+    text.contains(['*', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\'])
+}

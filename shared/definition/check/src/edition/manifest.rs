@@ -86,6 +86,7 @@ pub(super) fn read(
     invalid.extend(document.iter().flat_map(counters::violations));
     if let Ok(read) = &document {
         invalid = merge(invalid, super::audiences::violations(read));
+        invalid = merge(invalid, super::shadowed_guards::violations(read));
     }
     for violation in &mut invalid {
         if let Some(name) = names.suggestions.get(&violation.path) {

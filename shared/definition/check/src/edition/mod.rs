@@ -22,6 +22,7 @@ mod overrides;
 mod safe_defaults;
 #[cfg(test)]
 mod safe_defaults_tests;
+mod shadowed_guards;
 mod short_forms;
 mod strictness;
 mod tags;

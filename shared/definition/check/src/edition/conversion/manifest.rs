@@ -18,6 +18,7 @@ use crate::{
         inference::{confirm_prefixes, fill, items_mut},
         manifest::read_unchecked,
         overrides::confirm_overrides,
+        shadowed_guards::confirm_open_flows,
         tags::spell_out_tags,
     },
     open_access::unrestricted_keyless_plans,
@@ -48,6 +49,7 @@ pub fn convert_to_v2(mut manifest: Value) -> Converted {
         left_out.extend(without_ignored(&mut manifest, spec.shape));
         if let Ok(document) = read_unchecked(manifest.clone()) {
             confirm_counters(&document, &mut manifest[SPEC]);
+            confirm_open_flows(&document, &mut manifest[SPEC]);
         }
         confirm_prefixes(&mut manifest[SPEC]);
         manifest[API_VERSION] = Edition::V2.api_version().into();

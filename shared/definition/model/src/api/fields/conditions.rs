@@ -79,7 +79,7 @@ pub(super) const IN_ORGANIZATION: Applies<'_> = If(&Condition {
 pub(super) const CAN_BE_CHOSEN: Applies<'_> = If(&Condition {
     code: NoticeCode::NoEffect,
     text: "if the flow can be chosen: the mode `best-match` needs an `http`, `channel` or `mcp` selector",
-    remedy: "Give the flow a selector with a path, or set `flowExecution.mode: default`.",
+    remedy: "Set `flowExecution.mode: default`. Or give the flow a selector with a path, and repeat its steps in each flow that fits better.",
     holds: |at| {
         !at.document().is_best_match()
             || at.api_type() == Some(Kafka)
