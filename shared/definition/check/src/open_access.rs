@@ -1,13 +1,13 @@
 //! Finds plans that admit more clients than their author is likely to mean.
 
+use std::collections::BTreeSet;
+
 use tidegate_model::{
     Api, Notice, NoticeCode, Violation,
     api::{Listener, Plan, PlanMode, PlanPaths, SecurityKind},
 };
 
 use crate::lint::Lint;
-
-const PUBLIC_PATHS: &str = "the public paths, as in `paths: [/health]`, or `paths: [/]` for all";
 
 pub(crate) fn check(lint: &mut Lint<'_>) {
     let api = lint.api;
@@ -17,16 +17,31 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
             format!("plans[{index}]"),
             is_open(protected),
         );
-        lint.notices
-            .push(notice.with_remedy(format!("List {PUBLIC_PATHS}.")));
+        let remedy = format!("List {}.", path_choices(api, &api.plans[index]));
+        lint.notices.push(notice.with_remedy(remedy));
     }
 }
 
 /// Lists what only `tidegate/v2` rejects. In Gravitee, a keyless plan beside a protected one is the usual free tier.
 pub(crate) fn violations_of_v2(api: &Api) -> impl Iterator<Item = Violation> {
     unrestricted_keyless_plans(api).map(|(index, protected)| {
-        Violation::with_reason(format!("plans[{index}]"), &is_open(protected), PUBLIC_PATHS)
+        let expected = path_choices(api, &api.plans[index]);
+        Violation::with_reason(format!("plans[{index}]"), &is_open(protected), expected)
     })
+}
+
+/// Names the ways to state the paths of a keyless plan that can also be deployed.
+fn path_choices(api: &Api, keyless: &Plan) -> String {
+    const PUBLIC: &str = "the public paths, as in `paths: [/health]`";
+    let protected: BTreeSet<&str> = protected_plans_beside(api, keyless)
+        .filter_map(Plan::restricted_paths)
+        .flat_map(PlanPaths::iter)
+        .collect();
+    if protected.is_empty() {
+        return format!("{PUBLIC}, or `paths: [/]` for all");
+    }
+    let protected = Vec::from_iter(protected).join(", ");
+    format!("the protected paths, as in `exceptPaths: [{protected}]`, or {PUBLIC}")
 }
 
 /// Lists the plans that serve a path which another plan seems to protect, and the exceptions that miss their path.

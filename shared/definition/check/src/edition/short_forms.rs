@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_model::{
+    api::SecurityKind,
     field_path,
     lenient::Lenient as _,
     lenient_structs, limits,
@@ -187,6 +188,11 @@ impl Expansion {
                 &format!("{path}.security.type"),
                 &format!("{path}.security"),
             );
+        }
+        if let Some(kind) = plan.pointer_mut("/security/type")
+            && is_one_of(kind, &["keyless"])
+        {
+            *kind = SecurityKind::KeyLess.as_str().into();
         }
         let is_push = plan
             .get("mode")
