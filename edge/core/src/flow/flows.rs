@@ -3,7 +3,7 @@
 use std::{iter, ops::Range, sync::Arc};
 
 use smallvec::SmallVec;
-use tidegate_expression::{Condition, Requirements, TargetUse};
+use tidegate_expression::{Condition, Requirements};
 use tidegate_policy::{Exchange, Outcome, PathParameter, Phase, Services};
 
 use super::{
@@ -44,7 +44,7 @@ pub struct Flows {
     has_conditions: bool,
     has_guards: bool,
     may_deny_by_audience: bool,
-    may_deny_by_target: bool,
+    may_deny_by_spelling: bool,
 }
 
 impl Flows {
@@ -67,8 +67,7 @@ impl Flows {
             has_conditions: flows.iter().any(|flow| flow.condition.is_some()),
             has_guards: flows.iter().any(|flow| flow.guard.is_some()),
             may_deny_by_audience: denying().any(Condition::may_search_audience),
-            may_deny_by_target: denying()
-                .any(|condition| condition.target_use() != TargetUse::None),
+            may_deny_by_spelling: denying().any(Condition::depends_on_spelling),
             flows: flows.into(),
             mode,
             observer: None,
@@ -110,18 +109,16 @@ impl Flows {
     pub fn may_deny_other_reading(&self, exchange: &Exchange) -> bool {
         self.has_guards
             && (self.may_deny_by_audience
-                || (self.may_deny_by_target
-                    && (exchange.has_other_spellings() || self.denies_in_other_case(exchange)))
+                || (self.may_deny_by_spelling && self.reads_other_spelling(exchange))
                 || exchange.overridden_method().is_some())
     }
 
-    /// Whether the condition of a flow that denies access has a part of the path in another letter case.
-    fn denies_in_other_case(&self, exchange: &Exchange) -> bool {
-        let path_info = exchange.request.path.info();
+    /// Whether the request has another spelling for the condition of a flow that denies access.
+    fn reads_other_spelling(&self, exchange: &Exchange) -> bool {
         let denying = self.flows.iter().filter(|flow| flow.denies_access);
         denying
             .filter_map(|flow| flow.condition.as_ref())
-            .any(|condition| condition.respelled_path(path_info).is_some())
+            .any(|condition| exchange.has_other_spellings(condition))
     }
 
     /// How flows are chosen.
@@ -246,7 +243,7 @@ impl Flows {
         }
     }
 
-    /// Returns the flows among `positions` that deny access, and select the overridden method, another spelling of the target
+    /// Returns the flows among `positions` that deny access, and select the overridden method, another spelling of the request
     /// or a part of a single audience.
     #[must_use]
     pub fn denying_other_reading(

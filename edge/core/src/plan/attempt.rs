@@ -134,16 +134,19 @@ impl Attempt<'_> {
         )))
     }
 
-    /// Evaluates the selection rule for each other way in which an endpoint may read the path.
-    async fn check_rule_on_other_readings(&mut self, plan: &CompiledPlan) -> Result<(), Decision> {
-        let sent = self.exchange.request.path.clone();
-        for path in sent.interpretations().skip(1) {
-            self.exchange.request.path = sent.with_info(path).ok_or(Decision::Skip(RULE))?;
-            let checked = self.check_rule(plan).await;
-            self.exchange.request.path.clone_from(&sent);
-            checked?;
-        }
-        Ok(())
+    /// Like `check_rule`, for every way in which an endpoint may read the request.
+    async fn check_rule_on_every_spelling(&mut self, plan: &CompiledPlan) -> Result<(), Decision> {
+        let Some(rule) = &plan.selection_rule else {
+            return Ok(());
+        };
+        let effort = self.exchange.effort(rule.needs());
+        let evaluating =
+            self.exchange
+                .run_or_offload(self.services, effort, rule, |rule, exchange| {
+                    exchange.holds_for_every_spelling(rule)
+                });
+        let holds = evaluating.await;
+        rule_decision(holds, self.exchange)
     }
 
     /// Evaluates the selection rule of a plan. The error is the decision about a plan whose rule does not hold.
@@ -215,19 +218,7 @@ impl Attempt<'_> {
     }
 
     pub(super) async fn anonymous(&mut self, plan: &CompiledPlan) -> Decision {
-        if let Err(decision) = self.check_rule(plan).await {
-            return decision;
-        }
-        if plan.selection_rule.is_some()
-            && self
-                .exchange
-                .request
-                .path
-                .interpretations()
-                .nth(1)
-                .is_some()
-            && let Err(decision) = Box::pin(self.check_rule_on_other_readings(plan)).await
-        {
+        if let Err(decision) = self.check_rule_on_every_spelling(plan).await {
             return decision;
         }
         let cached = self.exchange.anonymous.take();

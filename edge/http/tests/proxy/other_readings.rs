@@ -1,7 +1,7 @@
-//! An overridden method and a part of a single audience can deny a request, and grant nothing.
+//! An overridden method, another spelling and a part of a single audience can deny a request, and grant nothing.
 
 use serde_json::{Value, json};
-use tidegate_edge_testkit::definition::{api, object, snapshot};
+use tidegate_edge_testkit::definition::{api, key_plan, keyless_plan, object, snapshot};
 
 use crate::{
     client::send,
@@ -82,5 +82,52 @@ fn a_selection_rule_must_hold_for_both_readings_of_an_audience() {
     ] {
         let rule = format!("{{#context.attributes['jwt'].claims['aud'].contains{search}}}");
         assert_eq!(status(&rule, &json!([])), expected, "{rule}");
+    }
+}
+
+/// A test of `#request`, the requests that it must stop, and those that it must not. A request is `method host target`.
+const SPELLINGS: &[(&str, &[&str], &[&str])] = &[
+    ("pathInfo == '/admin'", &["GET a /admin/", "GET a //Admin/"], &["GET a /admin/a"]),
+    ("pathInfo != '/health/'", &["GET a /health"], &["GET a /health/"]),
+    ("host == 'a.test'", &["GET a.test:8082 /", "GET A.test /"], &["GET b.test:8082 /"]),
+    ("host != 'a.test:80'", &["GET a.test /"], &["GET a.test:80 /"]),
+    ("method == 'GET'", &["HEAD a /"], &["DELETE a /"]),
+    ("method != 'HEAD'", &["GET a /"], &["HEAD a /"]),
+    ("params['d'][0] == 'on'", &["GET a /?d=0&d=on", "GET a /?d=on&d=0"], &["GET a /?d=0&e=on"]),
+    (
+        "host == 'a.test' && #request.method == 'GET' && #request.path == '/a'",
+        &["HEAD A.test:80 /A/"],
+        &["HEAD A.test:80 /B/"],
+    ),
+];
+
+#[test]
+fn steps_flows_and_keyless_plans_stop_the_same_spellings() {
+    let upstream = Upstream::echo("a");
+    let deny = json!({"policy": "policy-interrupt", "configuration": {"statusCode": 401}});
+    for (test, stopped, served) in SPELLINGS {
+        let condition = format!("{{#request.{test}}}");
+        let mut step = deny.clone();
+        step["condition"] = json!(condition);
+        let selectors = json!([{"type": "condition", "condition": condition}]);
+        let mut open = keyless_plan();
+        open["selectionRule"] = json!(format!("{{(!(#request.{test}))}}"));
+        for (field, value) in [
+            ("flows", json!([{"request": [step]}])),
+            ("flows", json!([{"selectors": selectors, "request": [deny]}])),
+            ("plans", json!([open, key_plan("gold")])),
+        ] {
+            let mut definition = api("api", "/", &[&upstream.url()]);
+            definition[field] = value.clone();
+            let edge = Edge::serving(vec![definition]);
+            for (requests, expected) in [(stopped, 401), (served, 200)] {
+                for request in *requests {
+                    let parts: Vec<&str> = request.split(' ').collect();
+                    let host = [("host", parts[1])];
+                    let response = send(edge.address, parts[0], parts[2], &host, "");
+                    assert_eq!(response.status, expected, "{request} {value}");
+                }
+            }
+        }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Template, path_words::PathWords};
+use super::{Template, literals::Literals, path_words::PathWords};
 use crate::{
     error::{CompileError, EvalError, EvalErrorKind},
     requirements::Requirements,
@@ -27,6 +27,7 @@ pub struct Condition {
     pub missing_values: MissingValues,
     may_search_audience: bool,
     path_words: PathWords,
+    literals: Arc<Literals>,
     target_use: TargetUse,
 }
 
@@ -61,7 +62,7 @@ pub enum ConditionEffect {
     /// Only the client's method and whole audiences count.
     Unknown,
     /// It selects a step that denies access, so its user also evaluates it for an overridden method, for other spellings of
-    /// the target, and inside an audience.
+    /// the request, and inside an audience.
     Denies,
     /// It admits the caller, so it must also hold inside an audience.
     Admits,
@@ -121,6 +122,7 @@ impl Condition {
             .map(|template| Self {
                 may_search_audience,
                 path_words: PathWords::of(text),
+                literals: Arc::new(Literals::of(&template, text)),
                 target_use: TargetUse::of(&template, text),
                 ..Self::from_template(template)
             })
@@ -141,6 +143,7 @@ impl Condition {
             missing_values: MissingValues::Fail,
             may_search_audience: false,
             path_words: PathWords::default(),
+            literals: Arc::default(),
             target_use: TargetUse::None,
         }
     }
@@ -220,6 +223,47 @@ impl Condition {
             TargetUse::None => None,
             TargetUse::Plain | TargetUse::Encoded => self.path_words.respell(path),
         }
+    }
+
+    /// Returns `false` if the condition reads no part of a request that has other spellings.
+    #[must_use]
+    pub fn depends_on_spelling(&self) -> bool {
+        self.target_use != TargetUse::None || self.compares_host() || self.takes_head_as_get()
+    }
+
+    /// Returns `path_info` without its final slash, unless the condition names the path with it. `prefix` is the start of
+    /// the whole path.
+    #[must_use]
+    pub fn path_without_final_slash<'p>(
+        &self,
+        prefix: &str,
+        path_info: &'p str,
+    ) -> Option<&'p str> {
+        self.literals.without_final_slash(prefix, path_info)
+    }
+
+    /// Returns whether the condition compares the host with a text.
+    #[must_use]
+    pub fn compares_host(&self) -> bool {
+        self.literals.compares_host()
+    }
+
+    /// Returns `host` in lower case, and without its port and final dot, if that differs. What the condition names stays.
+    #[must_use]
+    pub fn plain_host(&self, host: &str) -> Option<String> {
+        self.literals.plain_host(host)
+    }
+
+    /// Returns whether the condition reads the method, and names `GET` but not `HEAD`.
+    #[must_use]
+    pub fn takes_head_as_get(&self) -> bool {
+        self.literals.takes_head_as_get
+    }
+
+    /// Returns whether the condition reads query parameters, and does not tell the values of a repeated one apart.
+    #[must_use]
+    pub fn takes_last_value(&self) -> bool {
+        self.literals.takes_last_value
     }
 
     fn evaluate_once(

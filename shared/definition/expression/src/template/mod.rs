@@ -8,6 +8,7 @@ mod compiled;
 mod condition;
 mod document;
 mod entries;
+mod literals;
 mod path_words;
 mod split;
 #[cfg(test)]

@@ -1,5 +1,7 @@
 //! Respells a path in the letter case that a condition uses for it.
 
+use super::literals::path_texts;
+
 /// The words of the texts with which a condition compares the path, longest first.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PathWords(Box<[Box<str>]>);
@@ -8,20 +10,8 @@ pub(super) struct PathWords(Box<[Box<str>]>);
 const WORDS_MAX: usize = 256;
 
 impl PathWords {
-    /// Takes the texts that begin with a slash, or follow a variable for the path.
     pub(super) fn of(source: &str) -> Self {
-        let mut words: Vec<&str> = Vec::new();
-        let mut follows_path = false;
-        for (index, piece) in source.split(['\'', '"']).enumerate() {
-            if index.is_multiple_of(2) {
-                if let Some((_, variable)) = piece.rsplit_once('#') {
-                    follows_path = variable.starts_with("request.path")
-                        && !variable.starts_with("request.pathParams");
-                }
-            } else if follows_path || piece.starts_with('/') {
-                words.extend(literal_words(piece));
-            }
-        }
+        let mut words: Vec<&str> = path_texts(source).flat_map(literal_words).collect();
         words.sort_by_key(|word| (std::cmp::Reverse(word.len()), *word));
         words.dedup();
         Self(words.into_iter().take(WORDS_MAX).map(Box::from).collect())

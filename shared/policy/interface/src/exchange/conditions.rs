@@ -113,7 +113,7 @@ impl Exchange {
         result
     }
 
-    /// Returns whether a condition holds for an overridden method, for another spelling of the target, or inside the text of a single audience.
+    /// Returns whether a condition holds for an overridden method, for another spelling of the request, or inside the text of a single audience.
     #[must_use]
     pub fn holds_for_other_reading(&self, condition: &Condition) -> bool {
         condition.holds_inside_audience(self)

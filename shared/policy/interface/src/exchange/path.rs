@@ -45,14 +45,6 @@ impl RequestPath {
         self.alternatives.push(path);
     }
 
-    /// Returns a copy that has `info` after the context path; `None` if that is not a valid path.
-    #[must_use]
-    pub fn with_info(&self, info: &str) -> Option<Self> {
-        let query = &self.target.as_str()[self.raw().len()..];
-        let target = [&self.raw()[..self.info_start], info, query].concat();
-        Some(Self::new(target.parse().ok()?, self.shared_context_path()))
-    }
-
     /// Returns the path as received, encoded.
     #[must_use]
     pub fn raw(&self) -> &str {
