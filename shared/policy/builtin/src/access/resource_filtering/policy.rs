@@ -135,6 +135,11 @@ impl Rule {
             || (self.is_absolute && (denies || names_context()) && matches(&variant.full))
     }
 
+    /// Most backends serve `HEAD` with the handler for `GET`.
+    fn denies_method(&self, method: &Method) -> bool {
+        self.matches_method(method) || (*method == Method::HEAD && self.matches_method(&Method::GET))
+    }
+
     fn matches_method(&self, method: &Method) -> bool {
         self.methods.is_empty()
             || self.methods.iter().any(|matcher| match matcher {
@@ -187,7 +192,7 @@ impl Filter {
             return reject(exchange, method, path_variants.iter().all(path_matches));
         }
         let mut denying = self.denied.iter().filter(|rule| {
-            rule.matches_method(method)
+            rule.denies_method(method)
                 && path_variants
                     .iter()
                     .any(|variant| rule.matches_path(variant, true))

@@ -66,6 +66,20 @@ fn patterns_hold_with_and_without_the_context_path() {
 }
 
 #[test]
+fn get_includes_head_only_in_a_blacklist() {
+    for (list, listed, method, expected) in [
+        ("blacklist", "GET", "HEAD", 405),
+        ("blacklist", "HEAD", "GET", 200),
+        ("blacklist", "POST", "HEAD", 200),
+        ("whitelist", "GET", "HEAD", 405),
+    ] {
+        let configuration = json!({list: [{"pattern": "/**", "methods": [listed]}]});
+        let found = status(&configuration, method, "/shop/a");
+        assert_eq!(found, expected, "{list} {listed} {method}");
+    }
+}
+
+#[test]
 fn methods_narrow_a_rule_and_decide_between_403_and_405() {
     let configuration = json!({"blacklist": [
         {"pattern": "/a", "methods": ["post", "OTHER"]},
