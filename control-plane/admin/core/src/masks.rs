@@ -148,7 +148,9 @@ impl Secrets {
                 let label = value["name"].as_str().or(value["key"].as_str());
                 let entry = &value["value"];
                 if label.is_some_and(|label| SecretName::Possible.matches(label))
-                    && entry.as_str().is_some_and(|text| is_plain_text(text) && !is_public(text))
+                    && entry
+                        .as_str()
+                        .is_some_and(|text| is_plain_text(text) && !is_public(text))
                 {
                     self.0.insert(ptr::from_ref(entry));
                 }

@@ -87,13 +87,33 @@ fn a_selection_rule_must_hold_for_both_readings_of_an_audience() {
 
 /// A test of `#request`, the requests that it must stop, and those that it must not. A request is `method host target`.
 const SPELLINGS: &[(&str, &[&str], &[&str])] = &[
-    ("pathInfo == '/admin'", &["GET a /admin/", "GET a //Admin/"], &["GET a /admin/a"]),
-    ("pathInfo != '/health/'", &["GET a /health"], &["GET a /health/"]),
-    ("host == 'a.test'", &["GET a.test:8082 /", "GET A.test /"], &["GET b.test:8082 /"]),
-    ("host != 'a.test:80'", &["GET a.test /"], &["GET a.test:80 /"]),
+    (
+        "pathInfo == '/admin'",
+        &["GET a /admin/", "GET a //Admin/"],
+        &["GET a /admin/a"],
+    ),
+    (
+        "pathInfo != '/health/'",
+        &["GET a /health"],
+        &["GET a /health/"],
+    ),
+    (
+        "host == 'a.test'",
+        &["GET a.test:8082 /", "GET A.test /"],
+        &["GET b.test:8082 /"],
+    ),
+    (
+        "host != 'a.test:80'",
+        &["GET a.test /"],
+        &["GET a.test:80 /"],
+    ),
     ("method == 'GET'", &["HEAD a /"], &["DELETE a /"]),
     ("method != 'HEAD'", &["GET a /"], &["HEAD a /"]),
-    ("params['d'][0] == 'on'", &["GET a /?d=0&d=on", "GET a /?d=on&d=0"], &["GET a /?d=0&e=on"]),
+    (
+        "params['d'][0] == 'on'",
+        &["GET a /?d=0&d=on", "GET a /?d=on&d=0"],
+        &["GET a /?d=0&e=on"],
+    ),
     (
         "host == 'a.test' && #request.method == 'GET' && #request.path == '/a'",
         &["HEAD A.test:80 /A/"],
@@ -114,7 +134,10 @@ fn steps_flows_and_keyless_plans_stop_the_same_spellings() {
         open["selectionRule"] = json!(format!("{{(!(#request.{test}))}}"));
         for (field, value) in [
             ("flows", json!([{"request": [step]}])),
-            ("flows", json!([{"selectors": selectors, "request": [deny]}])),
+            (
+                "flows",
+                json!([{"selectors": selectors, "request": [deny]}]),
+            ),
             ("plans", json!([open, key_plan("gold")])),
         ] {
             let mut definition = api("api", "/", &[&upstream.url()]);

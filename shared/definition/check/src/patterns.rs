@@ -81,5 +81,7 @@ pub(crate) fn selector_pattern(path: &str) -> String {
 
 /// Returns whether a part of a selector's path is more than plain text. A dot alone is taken for the character.
 pub(crate) fn has_regex_syntax(text: &str) -> bool {
-    text.contains(['*', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\'])
+    text.contains([
+        '*', '+', '?', '(', ')', '[', ']', '{', '}', '|', '^', '$', '\\',
+    ])
 }

@@ -45,7 +45,8 @@ pub(super) fn may_edit(
         ops: &[],
         created: BTreeSet::new(),
     };
-    !principal.is_viewer() && change_asset(&check, environment, asset.kind(), &asset.id, Action::Update).is_ok()
+    !principal.is_viewer()
+        && change_asset(&check, environment, asset.kind(), &asset.id, Action::Update).is_ok()
 }
 
 fn put_asset(

@@ -385,7 +385,11 @@ fn routes_and_limits_that_misbehave_get_a_warning() {
 
 #[test]
 fn keyless_is_read_as_key_less() {
-    let plan = |security: &str| api(&format!("{PROXY}, plans: [{{name: o, security: {security}}}]"));
+    let plan = |security: &str| {
+        api(&format!(
+            "{PROXY}, plans: [{{name: o, security: {security}}}]"
+        ))
+    };
     for security in ["keyless", "KEYLESS", "{type: keyless}"] {
         assert_eq!(plan(security), plan("key-less"), "{security}");
     }
@@ -393,7 +397,8 @@ fn keyless_is_read_as_key_less() {
 
 #[test]
 fn a_keyless_plan_is_told_which_paths_to_leave_out() {
-    let plans = "plans: [{name: o, security: key-less}, {name: k, security: api-key, paths: [/admin]}]";
+    let plans =
+        "plans: [{name: o, security: key-less}, {name: k, security: api-key, paths: [/admin]}]";
     assert_errors(
         &manifest("Api", &format!("{PROXY}, {plans}")),
         &[("4: plans[0]", "`exceptPaths: [/admin]`")],

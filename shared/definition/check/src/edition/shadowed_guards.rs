@@ -173,7 +173,10 @@ impl<'a> Requests<'a> {
             (own >= others || self.has_subpaths) && (others >= own || other.has_subpaths);
         let has_common_method = self.methods.is_empty()
             || other.methods.is_empty()
-            || self.methods.iter().any(|method| other.methods.contains(method));
+            || self
+                .methods
+                .iter()
+                .any(|method| other.methods.contains(method));
         let mut pairs = self.segments.iter().zip(&other.segments);
         has_common_length
             && has_common_method
@@ -240,7 +243,10 @@ mod tests {
             }
             for enabled in [true, false] {
                 let step = format!("{{{GUARD}, enabled: {enabled}}}");
-                assert!(rejected(&flows(guarded, other, &step)).is_empty(), "{other}");
+                assert!(
+                    rejected(&flows(guarded, other, &step)).is_empty(),
+                    "{other}"
+                );
             }
         }
     }

@@ -162,8 +162,16 @@ mod tests {
             ("pathInfo == '/admin'", "/admin/", Some("/admin")),
             ("path == '/shop/admin'", "/admin/", Some("/admin")),
             ("pathInfo matches '/a/[0-9]+'", "/a/1/", Some("/a/1")),
-            ("pathInfo == '/a' || #request.path == '/b/a/'", "/a/", Some("/a")),
-            ("pathInfo == '/a' || #request.pathInfo == '/'", "/a/", Some("/a")),
+            (
+                "pathInfo == '/a' || #request.path == '/b/a/'",
+                "/a/",
+                Some("/a"),
+            ),
+            (
+                "pathInfo == '/a' || #request.pathInfo == '/'",
+                "/a/",
+                Some("/a"),
+            ),
             ("pathInfo == '/admin'", "/admin", None),
             ("pathInfo != '/'", "/", None),
             ("pathInfo != '/health/'", "/health/", None),

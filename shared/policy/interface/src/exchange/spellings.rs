@@ -129,9 +129,11 @@ impl Spelling<'_> {
         };
         let passes_changed = |path_info: &str, is_decoded: bool| {
             passes_shorter(path_info, is_decoded)
-                || condition.respelled_path(path_info).is_some_and(|respelled| {
-                    passes(&respelled, is_decoded) || passes_shorter(&respelled, is_decoded)
-                })
+                || condition
+                    .respelled_path(path_info)
+                    .is_some_and(|respelled| {
+                        passes(&respelled, is_decoded) || passes_shorter(&respelled, is_decoded)
+                    })
         };
         let passes_decoded = |path_info: &str| {
             let decoded = percent_decode_str(path_info).decode_utf8_lossy();

@@ -30,7 +30,15 @@ impl PolicyKind for ResourceFiltering {
     const CHECKS: &'static [Check<Self::Config>] = &[Check::Placement(check_patterns)];
     type Config = ResourceFilteringConfig;
 
-    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+    fn compile(
+        mut config: Self::Config,
+        _ctx: &CompileContext<'_>,
+    ) -> Result<Compiled, ConfigError> {
+        if config.blacklist_subpaths == Some(true) {
+            for rule in &mut config.blacklist {
+                rule.pattern = with_subpaths(&rule.pattern);
+            }
+        }
         let mut denied = compile_rules(&config.blacklist, "blacklist", AntPattern::path)?;
         // Express and ASP.NET serve `/Admin` as `/admin`.
         denied.extend(compile_rules(
@@ -73,6 +81,15 @@ struct Rule {
 enum MethodMatcher {
     One(Method),
     Other,
+}
+
+/// Widens a pattern to the paths that a selector with the same spelling covers.
+fn with_subpaths(pattern: &str) -> String {
+    let pattern = pattern.trim().trim_end_matches('/');
+    let parent = pattern
+        .strip_suffix("/**")
+        .or_else(|| pattern.strip_suffix("/*"));
+    format!("{}/**", parent.unwrap_or(pattern))
 }
 
 fn compile_rules(
@@ -137,7 +154,8 @@ impl Rule {
 
     /// Most backends serve `HEAD` with the handler for `GET`.
     fn denies_method(&self, method: &Method) -> bool {
-        self.matches_method(method) || (*method == Method::HEAD && self.matches_method(&Method::GET))
+        self.matches_method(method)
+            || (*method == Method::HEAD && self.matches_method(&Method::GET))
     }
 
     fn matches_method(&self, method: &Method) -> bool {

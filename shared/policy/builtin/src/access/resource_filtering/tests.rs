@@ -243,3 +243,23 @@ fn only_a_blacklist_ignores_letter_case_and_a_final_slash() {
     assert_eq!(status(&others, "GET", "/shop/users/ME"), 403);
     assert_eq!(status(&others, "GET", "/shop/users/me"), 200);
 }
+
+#[test]
+fn a_blacklist_with_subpaths_covers_the_tree() {
+    for pattern in ["/admin", "/admin/", "/admin/*", "/admin/**", "/shop/admin"] {
+        let configuration = json!({"blacklist": [{"pattern": pattern}], "blacklistSubpaths": true});
+        for (target, expected) in [
+            ("/shop/admin", 403),
+            ("/shop/admin/", 403),
+            ("/shop/Admin/u", 403),
+            ("/shop/admin/u/1", 403),
+            ("/shop/administration", 200),
+            ("/shop/items/admin", 200),
+        ] {
+            let found = status(&configuration, "GET", target);
+            assert_eq!(found, expected, "{pattern} {target}");
+        }
+    }
+    let exact = json!({"blacklist": [{"pattern": "/admin"}]});
+    assert_eq!(status(&exact, "GET", "/shop/admin/u"), 200);
+}

@@ -240,7 +240,8 @@ impl EitherHalf for Validation {
 impl Validation {
     /// Returns whether a missing body is invalid. An empty message always is, because it would reach the broker.
     fn needs_body(&self, half: MessageSide, exchange: &Exchange) -> bool {
-        let has_body = |method: &Method| matches!(*method, Method::POST | Method::PUT | Method::PATCH);
+        let has_body =
+            |method: &Method| matches!(*method, Method::POST | Method::PUT | Method::PATCH);
         let is_write = || {
             has_body(&exchange.request.method)
                 || exchange.overridden_method().as_ref().is_some_and(has_body)

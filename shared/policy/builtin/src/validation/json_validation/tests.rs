@@ -271,7 +271,8 @@ fn a_required_body_is_missed_only_in_a_request_that_writes() {
         (true, "POST", Phase::Response, true),
         (false, "POST", Phase::Request, true),
     ] {
-        let configuration = json!({"schema": r#"{"required": ["id"]}"#, "requireBody": is_required});
+        let configuration =
+            json!({"schema": r#"{"required": ["id"]}"#, "requireBody": is_required});
         let mut exchange = exchange();
         exchange.request.method = method.parse().unwrap();
         exchange.request.content = Bytes::new().into();
