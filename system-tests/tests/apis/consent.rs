@@ -42,7 +42,7 @@ fn a_promotion_keeps_subscribed_plans_and_copies_only_current_members() -> anyho
     assert!(promoted.contains("plan-kept-open"), "{promoted}");
     assert_eq!(statuses()?, ["published", "published"]);
     admin.ok("promote shop --to prod --close-plans")?;
-    assert_eq!(statuses()?, ["CLOSED", "published"]);
+    assert_eq!(statuses()?, ["closed", "published"]);
     Ok(())
 }
 
@@ -83,7 +83,7 @@ fn pruning_closes_a_subscription_without_a_manifest() -> anyhow::Result<()> {
     assert!(closes(&shop)?);
     assert_eq!(
         admin.json(&format!("get subscription {id}"))?["status"],
-        "closed"
+        "CLOSED"
     );
     assert!(!closes(&shop)?);
     Ok(())

@@ -1,6 +1,6 @@
 //! `--wait`: follows a deployment to the edges, and reports on how many it is active.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tidegate_model::SECRET_UNAVAILABLE;
 use tidegate_proto::admin::v1::{
@@ -14,6 +14,8 @@ use crate::{args::Global, connection, failure::Failure, output, render};
 
 /// Pause before a broken progress stream is opened again.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
+/// How long an edge may take to connect to another node after the loss of its own.
+const RECONNECT_WAIT: Duration = Duration::from_secs(20);
 
 /// Result of waiting for a deployment.
 #[derive(Debug)]
@@ -41,8 +43,8 @@ pub(super) async fn wait_for_edges(
     let mut last = DeploymentProgress::default();
     let followed = async {
         follow(global, kind, id, number, &mut last).await?;
-        // After the loss of its node, an edge takes a moment to connect to another.
-        while min_edges != Some(0) && are_all_absent(&last) {
+        let deadline = Instant::now() + RECONNECT_WAIT;
+        while min_edges != Some(0) && may_be_reconnecting(&last) && Instant::now() < deadline {
             tokio::time::sleep(RETRY_PAUSE).await;
             follow(global, kind, id, number, &mut last).await?;
         }
@@ -50,7 +52,7 @@ pub(super) async fn wait_for_edges(
     };
     if let Ok(outcome) = timeout(global.timeout, followed).await {
         outcome?;
-    } else if !(last.settled && are_all_absent(&last)) {
+    } else if !(last.settled && may_be_reconnecting(&last)) {
         let waiting: Vec<_> = with_phase(&last, Phase::Pending).collect();
         return Err(Failure::failed(format!(
             "deployment {number} is recorded, but not active everywhere after {}: waiting for {}",
@@ -71,8 +73,12 @@ pub(super) async fn wait_for_edges(
     }
 }
 
-fn are_all_absent(progress: &DeploymentProgress) -> bool {
-    !progress.edges.is_empty() && progress.edges.iter().all(|edge| edge.absent)
+/// Returns whether no edge is waited for, and no connected edge with other tags explains that.
+fn may_be_reconnecting(progress: &DeploymentProgress) -> bool {
+    match progress.edges.as_slice() {
+        [] => progress.other_edge_tags.is_empty(),
+        matching => matching.iter().all(|edge| edge.absent),
+    }
 }
 
 /// Summarises on how many edges a deployment is active. At zero it lists the tags, to reveal a

@@ -12,7 +12,7 @@ use tidegate_control_credentials::keys::PropertyKeys;
 use tidegate_control_rights::Principal;
 use tidegate_migration_item::{Body, Item, ItemKey, Withdrawal};
 use tidegate_proto::admin::v1::{ApplyRequest, ApplyResponse, ApplyResult, Notice, SourceDocument};
-use tidegate_state::{EnvironmentId, Overlay, StateReader};
+use tidegate_state::{EnvironmentId, Overlay, StateReader, query};
 
 use crate::record::{Records, Source};
 
@@ -144,8 +144,7 @@ impl Context<'_> {
             key,
             &request,
             self.call.seed(),
-            // The level decides only on defaults of `tidegate/v2`.
-            tidegate_model::release::SUPPORTED,
+            query::feature_level(&self.after)?,
         )?;
         if let Some(domains) = &self.files.domains {
             parsed = parsed.restricted(domains)?;

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use tidegate_control_admin_core::{
     AdminError,
     entitlement::{Entitlement, is_revoked},
-    lookup,
+    paging,
 };
 use tidegate_model::{
-    ErrorCode, Kind, ObjectKind, TagSelector, certificate::CERTIFICATE_KIND, release,
+    ErrorCode, ObjectKind, TagSelector, certificate::CERTIFICATE_KIND, release,
     tags::UNTAGGED_ONLY_SINCE,
 };
 use tidegate_proto::raft::v1::PeerEdge;
-use tidegate_state::{ApiId, Collection as _, EnvironmentId, StateReader, query};
+use tidegate_state::{ApiId, EnvironmentId, StateReader, query};
 
 use super::doctor::names;
 
@@ -89,39 +89,26 @@ fn lost_objects(
     };
     let later = now.clone().untagged_only(true);
     for kind in [ObjectKind::Api.as_str(), CERTIFICATE_KIND] {
-        // Objects are sorted by kind, and there can be millions of subscriptions.
-        let mut after = Some(format!("{kind}/"));
-        while let Some(start) = after {
-            let page = query::live_objects(state, environment, Some(&start), query::PAGE_MAX)?;
-            let is_last = page.items.iter().any(|found| found.kind != kind);
-            after = page.next.filter(|_| !is_last);
-            for found in page.items.into_iter().filter(|found| found.kind == kind) {
-                let object = Entitlement::new(environment, found.record);
-                if object.includes_selector(&now) && !object.includes_selector(&later) {
-                    let name = name_of(state, environment, kind, found.id)?;
-                    let tags: Vec<&str> = object.tags.iter().map(String::as_str).collect();
-                    lost.insert(format!("{kind} {name:?} ({})", tags.join(",")));
-                }
+        let mut records = Vec::new();
+        paging::for_each(
+            |after| query::live_of_kind(state, environment, kind, after, query::PAGE_MAX),
+            |live| records.push(live.value),
+        )?;
+        for record in records {
+            let api_id = ApiId::unchecked(&record.api_id);
+            let object = Entitlement::new(environment, record);
+            if !object.includes_selector(&now) || object.includes_selector(&later) {
+                continue;
             }
+            let tags = Vec::from_iter(object.tags.iter().cloned()).join(",");
+            let api = query::api(state, environment, &api_id)?.filter(|_| kind != CERTIFICATE_KIND);
+            lost.insert(match api {
+                Some(api) => format!("api {:?} ({tags})", api.value.name),
+                None => format!("a {kind} ({tags})"),
+            });
         }
     }
     Ok(lost)
-}
-
-fn name_of(
-    state: &dyn StateReader,
-    environment: &EnvironmentId,
-    kind: &str,
-    id: String,
-) -> Result<String, AdminError> {
-    let name = if kind == CERTIFICATE_KIND {
-        let stored = lookup::documents(Kind::Certificate).get(state, environment, &id)?;
-        stored.map(|stored| stored.value.name)
-    } else {
-        let stored = query::api(state, environment, &ApiId::unchecked(&id))?;
-        stored.map(|stored| stored.value.name)
-    };
-    Ok(name.unwrap_or(id))
 }
 
 #[cfg(test)]
