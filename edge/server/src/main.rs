@@ -28,6 +28,7 @@ mod sandbox;
 mod script_process;
 mod secrets;
 mod shedding;
+mod signals;
 mod startup;
 mod sync_client;
 mod technical;

@@ -53,6 +53,7 @@ use crate::{
     relay::{Relay, Reports},
     secrets::{SecretMetrics, Secrets},
     shedding::{self, BudgetMetrics},
+    signals::stop_signal,
     sync_client,
     sync_client::{Local, Sources, SyncClient, recompile_on_change},
     technical, upgrade, wiring,
@@ -588,18 +589,5 @@ fn node_info(config: &Config, edge_id: &str) -> anyhow::Result<NodeInfo> {
                 .map_or_else(|| ServerIds::default().https, |server| server.id.clone()),
         },
         keys: config.keys.clone(),
-    })
-}
-
-/// Resolves on SIGTERM or SIGINT.
-fn stop_signal() -> io::Result<impl Future<Output = ()>> {
-    use tokio::signal::unix::{SignalKind, signal};
-    let mut terminate = signal(SignalKind::terminate())?;
-    let mut interrupt = signal(SignalKind::interrupt())?;
-    Ok(async move {
-        tokio::select! {
-            _ = terminate.recv() => {}
-            _ = interrupt.recv() => {}
-        }
     })
 }

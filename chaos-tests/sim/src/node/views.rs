@@ -10,7 +10,8 @@ use parking_lot::Mutex;
 use tidegate_consensus::{AppliedBatch, Consensus, StateDb, StateView};
 use tidegate_control_distribution::views::{
     deltas,
-    trees::{LiveObject, TrackedView, Unpublished, ViewTrees},
+    live_object::LiveObject,
+    trees::{TrackedView, Unpublished, ViewTrees},
 };
 use tidegate_state::{Event, ResourceKind, Txn, ViewRecord, op::PublishView, query};
 use tidegate_sync::{

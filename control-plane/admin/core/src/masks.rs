@@ -7,6 +7,8 @@ use tidegate_control_rights::{Principal, Target};
 use tidegate_model::{
     Kind, SecretName, Violation,
     access::{Action, Permission},
+    lenient::Lenient as _,
+    lenient_structs,
     schema::Secrecy,
 };
 use tidegate_policies::secrets::{SecretValue, is_literal, visit_secrets};
@@ -123,6 +125,15 @@ fn is_mask(value: &Value) -> bool {
     matches!(value.as_str(), Some(MASK | CHANGED_MASK))
 }
 
+lenient_structs! {
+    /// A header, an attribute or a property.
+    struct Entry<'a> {
+        name: Option<&'a str> = "name",
+        key: Option<&'a str> = "key",
+        value: &'a Value = "value",
+    }
+}
+
 /// The secrets of one document, by their addresses. Replacing a scalar moves no other value.
 #[derive(Default)]
 struct Secrets(HashSet<*const Value>);
@@ -145,8 +156,12 @@ impl Secrets {
         match value {
             Value::Array(items) => items.iter().for_each(|item| self.add_entries(item)),
             Value::Object(fields) => {
-                let label = value["name"].as_str().or(value["key"].as_str());
-                let entry = &value["value"];
+                let Entry {
+                    name,
+                    key,
+                    value: entry,
+                } = Entry::of(value);
+                let label = name.or(key);
                 if label.is_some_and(|label| SecretName::Possible.matches(label))
                     && entry
                         .as_str()

@@ -9,8 +9,9 @@ use tokio::sync::broadcast::{Receiver, error::RecvError};
 
 use super::{
     backfill::{BuildResult, MISSED_MAX, ViewBackfill},
+    live_object::LiveObject,
     store::Views,
-    trees::{LiveObject, RootMismatch, TrackedView, ViewTrees},
+    trees::{RootMismatch, TrackedView, ViewTrees},
 };
 
 /// Page size when reading the state.

@@ -8,6 +8,7 @@ mod coalesce;
 pub mod deltas;
 mod deployment_spans;
 mod follow;
+pub mod live_object;
 mod publisher;
 mod store;
 pub mod trees;

@@ -10,12 +10,14 @@ use std::{
 };
 
 use tidegate_model::{
-    ShardingTags, TagError, TagSelector,
+    TagError, TagSelector,
     gateway::{GATEWAY_KIND, ROUTE_KIND},
 };
-use tidegate_state::{EnvironmentId, LiveChange, ReadError, TagSet, ViewRecord, query};
+use tidegate_state::{EnvironmentId, LiveChange, ViewRecord};
 use tidegate_sync::{edge::Position, node::PublishedView};
 use tidegate_view::{Hash, Manifest, SignedManifest, ViewTree};
+
+use super::live_object::LiveObject;
 
 /// Published versions retained per view. An edge that has one of them gets a plain delta.
 pub(super) const PUBLISHED_MAX: usize = 64;
@@ -40,63 +42,6 @@ pub struct Unpublished {
     pub view_id: String,
     pub tree: ViewTree,
     pub previous_root: Hash,
-}
-
-/// A live object, with the tags that decide which views it is in.
-#[derive(Debug, Clone)]
-pub struct LiveObject<'a> {
-    pub environment: &'a EnvironmentId,
-    pub kind: &'a str,
-    pub id: &'a str,
-    /// `None` if the object was removed.
-    pub object_hash: Option<Hash>,
-    pub(super) object_len: u64,
-    pub tags: ShardingTags,
-    pub plan_tags: Vec<ShardingTags>,
-    pub is_everywhere: bool,
-}
-
-fn plan_tags(plans: &[TagSet]) -> Vec<ShardingTags> {
-    let convert = |plan: &TagSet| ShardingTags::new(plan.tags.clone(), plan.required.clone());
-    plans.iter().map(convert).collect()
-}
-
-impl<'a> From<&'a LiveChange> for LiveObject<'a> {
-    fn from(change: &'a LiveChange) -> Self {
-        Self {
-            environment: &change.environment,
-            kind: &change.kind,
-            id: &change.id,
-            object_hash: change.object_hash,
-            object_len: change.object_len,
-            tags: change.tags.iter().cloned().collect(),
-            plan_tags: plan_tags(&change.plan_tags),
-            is_everywhere: change.is_everywhere,
-        }
-    }
-}
-
-impl<'a> LiveObject<'a> {
-    /// Converts a live object read from the state.
-    ///
-    /// # Errors
-    /// Fails if the stored record is malformed.
-    pub fn read(
-        environment: &'a EnvironmentId,
-        found: &'a query::LiveObject,
-    ) -> Result<Self, ReadError> {
-        let record = &found.record;
-        Ok(Self {
-            environment,
-            kind: &found.kind,
-            id: &found.id,
-            object_hash: Some(query::hash_of(&record.object_hash)?),
-            object_len: record.object_len,
-            tags: record.tags.iter().cloned().collect(),
-            plan_tags: plan_tags(&record.plan_tags),
-            is_everywhere: record.is_everywhere,
-        })
-    }
 }
 
 /// Returns whether a kind of object is that of gateways or of routes.
@@ -366,6 +311,7 @@ impl ViewTrees {
 
 #[cfg(test)]
 mod tests {
+    use tidegate_state::TagSet;
     use tidegate_view::EMPTY_ROOT;
 
     use super::*;

@@ -184,11 +184,14 @@ impl Definitions {
 
 /// Returns the schema of a `list` of tags that can also stand under `all` or `any`.
 fn sharding_tags(list: &Value) -> Value {
-    let mut schema = list.clone();
-    schema["type"] = json!(["array", "object"]);
-    schema["properties"] = json!({"all": list, "any": list});
-    schema["additionalProperties"] = false.into();
-    schema
+    let object = [
+        ("type", json!(["array", "object"])),
+        ("properties", json!({"all": list, "any": list})),
+        ("additionalProperties", false.into()),
+    ];
+    let mut schema = list.as_object().cloned().unwrap_or_default();
+    schema.extend(object.map(|(keyword, value)| (keyword.to_owned(), value)));
+    schema.into()
 }
 
 fn choice(names: &[&str]) -> Value {

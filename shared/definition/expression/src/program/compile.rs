@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
     compiled::{Folding, Program},
-    evaluate::compile_xpath,
+    documents::compile_xpath,
     fold::folded,
     node::{ChainStep, Kind, Node, PathSource, Pattern, Steps, XPathResultType, XPathSource},
     secrets::SecretCall,

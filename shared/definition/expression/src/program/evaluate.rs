@@ -2,21 +2,18 @@
 
 use std::sync::Arc;
 
-use tidegate_xpath::{TransformError, XPath, XPathValue};
-
 use super::{
     absence,
     access::{element, property},
     audience,
     compiled::Program,
     date_claims::{self, as_date, as_date_at},
-    node::{ChainStep, Kind, Node, PathSource, Pattern, Steps, XPathResultType, XPathSource},
+    node::{ChainStep, Kind, Node, Pattern, Steps},
     operators::{apply, negate},
     secrets::SecretCall,
 };
 use crate::{
-    error::{EvalError, EvalErrorKind, truncate},
-    json_path::JsonPath,
+    error::{EvalError, EvalErrorKind},
     limits::{STEPS_MAX, TEXT_BYTES_MAX},
     methods::{Function, Method, ValueResult, compile_anchored, entries},
     scope::{Key, Lookup, MissingValues, Scope, Segment},
@@ -26,7 +23,7 @@ use crate::{
 
 /// Evaluates programs against one scope with a shared step budget.
 pub(crate) struct Evaluator<'s> {
-    scope: &'s dyn Scope,
+    pub(super) scope: &'s dyn Scope,
     missing: MissingValues,
     steps_left: u32,
     elements: Vec<Value>,
@@ -35,14 +32,12 @@ pub(crate) struct Evaluator<'s> {
     pub(crate) has_missing_operand: bool,
 }
 
-/// Step cost of parsing an XML document.
-const XPATH_STEPS: u32 = 5000;
 /// Step cost of compiling a pattern during evaluation.
-const PATTERN_STEPS: u32 = 1000;
+pub(super) const PATTERN_STEPS: u32 = 1000;
 /// Step cost of a pattern that may backtrack.
 const BACKTRACKING_STEPS: u32 = 20;
 
-type EvalResult = Result<Value, EvalError>;
+pub(super) type EvalResult = Result<Value, EvalError>;
 
 impl<'s> Evaluator<'s> {
     pub(crate) fn new(scope: &'s dyn Scope) -> Self {
@@ -156,7 +151,7 @@ impl<'s> Evaluator<'s> {
     }
 
     /// Returns whether a value is missing, and must not fail the evaluation.
-    fn is_accepted_null(&self, value: &Value) -> bool {
+    pub(super) fn is_accepted_null(&self, value: &Value) -> bool {
         self.missing.are_accepted() && value.is_null()
     }
 
@@ -396,88 +391,6 @@ impl<'s> Evaluator<'s> {
         }
     }
 
-    fn json_path(&mut self, at: usize, document: &Node, path: &PathSource) -> EvalResult {
-        let document = self.eval(document)?;
-        if self.is_accepted_null(&document) {
-            return Ok(Value::Null);
-        }
-        self.charge(at, cost(&document))?;
-        let computed;
-        let path = match path {
-            PathSource::Known(path) => path,
-            PathSource::Computed(node) => {
-                let source = self.eval(node)?.to_text().unwrap_or_default();
-                self.charge(at, PATTERN_STEPS)?;
-                computed = JsonPath::compile(&source).map_err(at_position(at))?;
-                &computed
-            }
-        };
-        let parsed = match &document {
-            Value::Text(text) => self.scope.parsed_body(text),
-            _ => None,
-        };
-        parsed
-            .and_then(|body| body.json_document())
-            .map_or_else(
-                || path.read(&document),
-                |parsed| path.read_parsed(parsed.root()),
-            )
-            .map_err(at_position(at))
-    }
-
-    fn xpath(
-        &mut self,
-        at: usize,
-        document: &Node,
-        path: &XPathSource,
-        result_type: XPathResultType,
-    ) -> EvalResult {
-        let document = self.eval(document)?;
-        if self.is_accepted_null(&document) {
-            return Ok(Value::Null);
-        }
-        let Some(document) = document.to_text().filter(|text| !text.trim().is_empty()) else {
-            return Err(at_position(at)(null_error("#xpath".to_owned())));
-        };
-        self.charge(at, XPATH_STEPS)?;
-        let computed;
-        let path = match path {
-            XPathSource::Known(path) => path,
-            XPathSource::Computed(node) => {
-                let source = self.eval(node)?.to_text().unwrap_or_default();
-                computed = compile_xpath(&source).map_err(at_position(at))?;
-                &computed
-            }
-        };
-        let limits = &crate::limits::XPATH;
-        let selected = match self.scope.parsed_body(&document) {
-            Some(body) => path.evaluate_cached(&document, body.xml_tree(), limits),
-            None => path.evaluate(&document, limits),
-        };
-        let selected = selected.map_err(|error| {
-            at_position(at)(match error {
-                TransformError::Limit(limit) => EvalErrorKind::Limit(limit),
-                other => EvalErrorKind::Method(format!("#xpath: {other}")),
-            })
-        })?;
-        self.has_missing_operand |=
-            matches!(result_type, XPathResultType::Text | XPathResultType::Number)
-                && matches!(&selected, XPathValue::Nodes(texts) if texts.is_empty());
-        Ok(match (result_type, selected) {
-            (XPathResultType::Text, selected) => selected.to_text().into(),
-            (XPathResultType::Boolean, selected) => selected.to_boolean().into(),
-            (XPathResultType::Number, selected) => selected.to_number().into(),
-            (XPathResultType::Node, XPathValue::Nodes(texts)) => texts.into_iter().next().into(),
-            (XPathResultType::Nodes, XPathValue::Nodes(texts)) => {
-                Value::list(texts.into_iter().map(Value::from))
-            }
-            (XPathResultType::Node | XPathResultType::Nodes, _) => {
-                let reason = "#xpath: the expression selects no nodes";
-                return Err(at_position(at)(EvalErrorKind::Method(reason.to_owned())));
-            }
-        })
-    }
-
     fn select(
         &mut self,
         at: usize,
@@ -551,7 +464,7 @@ impl<'s> Evaluator<'s> {
         nodes.iter().map(|node| self.eval(node)).collect()
     }
 
-    fn charge(&mut self, at: usize, steps: u32) -> Result<(), EvalError> {
+    pub(super) fn charge(&mut self, at: usize, steps: u32) -> Result<(), EvalError> {
         match self.steps_left.checked_sub(steps) {
             Some(left) => {
                 self.steps_left = left;
@@ -570,15 +483,8 @@ fn matched(pattern: &tidegate_pattern::Pattern, text: &str) -> Result<Value, Eva
     Ok(pattern.is_match(text)?.into())
 }
 
-pub(super) fn compile_xpath(source: &str) -> Result<XPath, EvalErrorKind> {
-    XPath::compile(source).map_err(|error| EvalErrorKind::Unparsable {
-        text: truncate(source.to_owned()),
-        expected: format!("an XPath expression ({})", error.reason),
-    })
-}
-
 /// Returns the step cost of processing a value: one per 4 KiB of text or 64 elements.
-fn cost(value: &Value) -> u32 {
+pub(super) fn cost(value: &Value) -> u32 {
     let units = match value {
         Value::Text(text) => text.len() / 4096,
         Value::List(items) => items.len() / 64,
@@ -588,7 +494,7 @@ fn cost(value: &Value) -> u32 {
     u32::try_from(units).unwrap_or(u32::MAX)
 }
 
-fn at_position(position: usize) -> impl Fn(EvalErrorKind) -> EvalError {
+pub(super) fn at_position(position: usize) -> impl Fn(EvalErrorKind) -> EvalError {
     move |kind| EvalError { position, kind }
 }
 

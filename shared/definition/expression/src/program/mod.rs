@@ -9,6 +9,7 @@ mod claim_tests;
 mod compile;
 mod compiled;
 mod date_claims;
+mod documents;
 mod evaluate;
 mod fold;
 #[cfg(test)]

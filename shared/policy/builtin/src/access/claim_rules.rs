@@ -78,7 +78,7 @@ pub(super) fn claim<'c>(claims: &'c ValueMap, name: &str) -> Option<&'c Value> {
     })
 }
 
-/// Returns whether the provider vouches for a claim; `None` if users can choose it, and the token does not say.
+/// Returns whether the provider has verified a claim; `None` if users can choose it, and the token does not say.
 pub(super) fn is_verified(claims: &ValueMap, name: &str) -> Option<bool> {
     let Some((_, flags)) = VERIFIED_BY.iter().find(|(chosen, _)| *chosen == name) else {
         return Some(true);

@@ -160,7 +160,7 @@ impl SignatureCheck {
     }
 }
 
-/// Only signed times count, because whoever replays a request can change the others.
+/// Only signed times count, because a client that replays a request can change the others.
 fn check_age(
     parsed: &SignatureParams<'_>,
     exchange: &Exchange,
