@@ -80,6 +80,36 @@ fn a_body_of_another_type_is_rejected() {
 }
 
 #[test]
+fn a_response_in_another_data_format_does_not_skip_a_transformation() {
+    let removal = r#"[{"operation": "remove", "spec": {"salary": ""}}]"#;
+    let configuration = json!({"specification": removal, "rejectOtherTypes": true});
+    for (content_type, status, is_rejected) in [
+        ("Application/XML; charset=utf-8", 200, true),
+        ("application/x-yaml", 200, true),
+        ("text/csv", 201, true),
+        ("application/problem+xml", 404, false),
+        ("image/svg+xml", 200, false),
+        ("application/pdf", 200, false),
+    ] {
+        let mut exchange = exchange();
+        let response = &mut exchange.response;
+        response.status = http::StatusCode::from_u16(status).unwrap();
+        response.content.set(Bytes::from_static(b"salary"));
+        response
+            .headers
+            .insert(CONTENT_TYPE, content_type.parse().unwrap());
+        let outcome = run(
+            "json-to-json",
+            &configuration,
+            Phase::Response,
+            &mut exchange,
+        );
+        let found = (!outcome.is_continue()).then(|| failure(outcome).status.as_u16());
+        assert_eq!(found, is_rejected.then_some(406), "{content_type}");
+    }
+}
+
+#[test]
 fn a_value_is_escaped_for_its_place() {
     use Escaping::{Detected, Form, Json, Xml};
     for (escaping, source, value, expected) in [

@@ -101,16 +101,38 @@ fn is_json(half: MessageSide, exchange: &Exchange) -> bool {
         })
 }
 
+/// Returns whether a media type is one in which backends offer the same data as in JSON.
+fn is_other_data(content_type: &str) -> bool {
+    let essence = content_type.split(';').next().unwrap_or_default();
+    let essence = essence.trim().to_ascii_lowercase();
+    !essence.starts_with("image/")
+        && ["xml", "yaml", "csv"]
+            .iter()
+            .any(|end| essence.ends_with(end))
+}
+
+fn not_acceptable() -> Outcome {
+    Outcome::fail(
+        Failure::new(StatusCode::NOT_ACCEPTABLE)
+            .with_message("The response is only available as JSON")
+            .with_cause("the step cannot read the endpoint's type; see its rejectOtherTypes"),
+    )
+}
+
 impl JsonToJsonStep {
-    /// Whether the client could get a body past the step by its `Content-Type`.
+    /// Whether the client could get a body past the step, by sending or by asking for another type.
     fn is_rejected(&self, half: MessageSide, exchange: &Exchange) -> bool {
+        if half == MessageSide::Response {
+            return self.rejects_other_types
+                && exchange.message.is_none()
+                && exchange.response.status.is_success()
+                && half.content_type(exchange).is_some_and(is_other_data);
+        }
         let has_other_type = || {
             exchange.message.is_none()
                 && media_types(&exchange.request.headers).any(|kind| !kind.contains("json"))
         };
-        self.rejects_other_types
-            && half == MessageSide::Request
-            && (!is_json(half, exchange) || has_other_type())
+        self.rejects_other_types && (!is_json(half, exchange) || has_other_type())
     }
 }
 
@@ -126,7 +148,10 @@ impl EitherHalf for JsonToJsonStep {
         services: &'a Services,
     ) -> Progress<'a> {
         if half.body(exchange).is_some() && self.is_rejected(half, exchange) {
-            return Progress::Done(unsupported_media_type("JSON"));
+            return Progress::Done(match half {
+                MessageSide::Request => unsupported_media_type("JSON"),
+                MessageSide::Response => not_acceptable(),
+            });
         }
         let Some(body) = half.json_body(exchange).filter(|_| is_json(half, exchange)) else {
             return Progress::CONTINUE;
