@@ -69,7 +69,8 @@ async function publish(page: Page, system: System): Promise<number> {
   await journey.click(button(page, "Create API"));
   await expect(button(page, "Add a plan")).toBeVisible();
   await check(page, "api-home-new");
-  await journey.click(button(page, "Add a plan"), inDialog(page, "Add plan"));
+  const approval = page.getByRole("dialog").getByLabel("Subscriptions need approval");
+  await journey.click(button(page, "Add a plan"), approval, inDialog(page, "Add plan"));
   await journey.click(button(page, "Review and deploy"), inDialog(page, "Deploy"));
   await expect(page.getByRole("dialog")).toContainText("Active on 2 of 2 edges");
   await journey.click(inDialog(page, "Done"));

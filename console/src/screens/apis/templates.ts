@@ -40,8 +40,7 @@ export const TEMPLATES: Record<ApiKind, JsonObject> = {
   "llm-proxy": {
     type: "llm-proxy",
     endpointGroups: [endpointGroup("llm-proxy", { provider: "OPEN_AI", models: [{}] })],
-    // Without approval, a consumer could get a full budget by subscribing again.
-    plans: [{ ...KEYS, validation: "manual" }],
+    plans: [KEYS],
     flows: [{ name: "Budget", request: [DAILY_BUDGET] }],
   },
   "mcp-proxy": { type: "mcp-proxy", target: {}, plans: [KEYS] },
