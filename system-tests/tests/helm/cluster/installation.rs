@@ -14,8 +14,8 @@ fn one_installation_for_each_region_gives_voters_and_serving_edges() -> anyhow::
         operator.log_in()?;
         // Helm has waited, so this holds at once.
         operator.members(3, 0)?;
-        operator.deploy("orders")?;
         root_key_goes_offline(operator)?;
+        operator.deploy("orders")?;
         let rejection = operator.sh(&format!(
             "! helm template tidegate {CHART} -n tidegate -f values.yaml --set control.replicas=1 \
              -s templates/control/statefulset.yaml | kubectl apply -f - 2>&1"

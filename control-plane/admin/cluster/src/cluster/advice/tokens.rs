@@ -29,7 +29,8 @@ pub(super) fn check(
         of_revoked.extend(revoked.map(|identity| identity.value.token_id));
     }
     // Without tags, a token that is limited to some would protect nothing.
-    let uses_tags = edges.iter().any(|edge| !edge.tags.is_empty());
+    let mut tags = edges.iter().flat_map(|edge| &edge.tags);
+    let uses_tags = tags.any(|tag| !tag.starts_with('!'));
     let (mut found, mut after) = (Vec::new(), None::<String>);
     loop {
         let page = query::tokens(state, after.as_deref(), query::PAGE_MAX)?;
