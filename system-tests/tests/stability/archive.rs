@@ -91,9 +91,14 @@ impl Archive {
 
     /// Starts its node, without an edge.
     pub(super) fn start_node(&self) -> anyhow::Result<System> {
+        self.start_node_of(&TIDEGATE)
+    }
+
+    /// Like [`Self::start_node`], with the programs beside another `tidegate`.
+    pub(super) fn start_node_of(&self, program: &str) -> anyhow::Result<System> {
         let folder = self.folder();
         let settings = format!("--control-config={}", folder.join(KEEP_ALL).display());
-        System::start_in(&TIDEGATE, folder, &["--edges=0", "--no-sample", &settings])
+        System::start_in(program, folder, &["--edges=0", "--no-sample", &settings])
     }
 }
 

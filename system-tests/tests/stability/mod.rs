@@ -13,3 +13,4 @@ mod record;
 mod record_level_6;
 mod record_level_7;
 mod stored;
+mod upgrade_check;
