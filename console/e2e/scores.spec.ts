@@ -18,7 +18,7 @@ test("a ruleset is tried and saved, and its findings open at their lines", async
   );
   await expect(region(page, "shop orders.yaml")).toContainText("No findings");
   await page.getByRole("link", { name: "plans[0].security.type" }).click();
-  await expect(activeLine(page)).toContainText("type: key-less");
+  await expect(activeLine(page)).toContainText("security: key-less");
 
   await page.goto(url("new-ruleset"));
   await page.getByRole("textbox", { name: "Name" }).fill("Transport");

@@ -83,6 +83,8 @@ fn an_edge_changes_no_result_of_the_conformance_suite() -> anyhow::Result<()> {
     let fixture = Fixture::start()?;
     let mut api = proxy("open", &[&server], &[]);
     api["spec"]["plans"][0]["security"]["type"] = json!("key-less");
+    // With signed IDs the edge itself responds to the task IDs that the suite makes up.
+    api["spec"]["listeners"][0]["entrypoints"][0]["configuration"] = json!({"signIds": false});
     deploy(&fixture.system, &api)?;
     let urls = json!({"direct": url(&server, "/mcp"), "proxied": fixture.urls("/open")?[0]});
     run_tests("mcp-conformance.test.mjs", &urls)
