@@ -29,7 +29,11 @@ fn a_default_strategy_applies_and_users_can_end_a_rollout_at_once() -> anyhow::R
     );
     let strategy = json!({"waves": ["tag=canary"], "soak": "1h"});
     assert_eq!(set_default(&fleet, &strategy)?.0, 0);
-    fleet.deploy(&tagged("old"), "--no-waves --wait")?;
+    let file = fleet.system.write("shop.yaml", &tagged("old"))?;
+    let options = ["--deploy", "--no-waves", "--allow-breaking"];
+    fleet
+        .system
+        .ok(&[&["apply", "-f", &file][..], &options].concat())?;
     fleet.join("canary", &["--tags", "canary"])?;
     fleet.join("plain", &["--tags", "*"])?;
 

@@ -69,7 +69,7 @@ def deploy(cluster, steps):
     definition = json.loads(SETTINGS["definition"])
     definition["spec"]["flows"][0]["interact"] = steps
     definition["spec"]["endpointGroups"][0]["endpoints"][0]["configuration"]["bootstrapServers"] = cluster
-    command = [*SETTINGS["tidegate"], "apply", "-f", "-", "--deploy", "--wait"]
+    command = [*SETTINGS["tidegate"], "apply", "-f", "-", "--deploy", "--wait", "--allow-breaking"]
     subprocess.run(command, input=json.dumps(definition), text=True, check=True)
 
 
