@@ -38,15 +38,19 @@ const OTHER_NAMES: &[&str] = &[
 /// Whether a header, in any look-alike spelling, is one that only a proxy may send.
 #[inline]
 pub fn is_proxy_assertion(name: &[u8]) -> bool {
-    // Two letters rule out the usual headers, which every request of an untrusted client pays for.
+    // Three letters rule out the usual headers, which every request of an untrusted client pays for.
     let candidates = match name
         .first_chunk()
         .map(|start| start.map(|byte| byte | 0x20))
     {
-        Some([b'x', _]) => X_NAMES,
-        Some([b'c', b'f' | b'l'] | [b'f', _] | [b'r', b'e'] | [b's', b's'] | [b't', b'r']) => {
-            OTHER_NAMES
-        }
+        Some([b'x', _, b'a' | b'c' | b'e' | b'f' | b'o' | b'r' | b's']) => X_NAMES,
+        Some(
+            [b'c', b'f' | b'l', _]
+            | [b'f', _, _]
+            | [b'r', b'e', _]
+            | [b's', b's', _]
+            | [b't', b'r', _],
+        ) => OTHER_NAMES,
         _ => return false,
     };
     candidates.iter().any(|candidates| {
