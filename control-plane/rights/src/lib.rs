@@ -25,7 +25,7 @@ pub use self::{
     error::AccessError,
     exclusion::{group_keeps_members, group_requires_mapping, is_uuid, unknown_name_effect},
     id_set::IdSet,
-    membership::{Declaration, Membership},
+    membership::{Declaration, Manager, Membership},
     principal::{Principal, Visible},
     rights::Rights,
     target::{Member, Target},

@@ -41,10 +41,47 @@ pub struct Membership {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Declaration {
-    /// The `Members` manifest with this name.
-    Members(String),
+    /// A `Members` manifest.
+    Members {
+        name: String,
+        /// `None` if it was never applied with `--managed-by`.
+        manager: Option<Manager>,
+    },
     /// The definition of the API that is the target.
     Api,
+}
+
+/// A value of `--managed-by`. Pruning in one environment never touches what was applied in another.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Manager {
+    pub environment: EnvironmentId,
+    pub name: String,
+}
+
+impl Declaration {
+    /// Returns the name of a `Members` manifest.
+    pub fn manifest(&self) -> Option<&str> {
+        match self {
+            Self::Members { name, .. } => Some(name),
+            Self::Api => None,
+        }
+    }
+
+    pub fn manager(&self) -> Option<&Manager> {
+        match self {
+            Self::Members { manager, .. } => manager.as_ref(),
+            Self::Api => None,
+        }
+    }
+
+    /// Returns whether this document, by listing the member, takes over a membership that `earlier` has granted.
+    /// A `Members` manifest does so when it is renamed or gets a manager.
+    pub fn succeeds(&self, earlier: &Self) -> bool {
+        let (Some(name), Some(earlier_name)) = (self.manifest(), earlier.manifest()) else {
+            return false;
+        };
+        name != earlier_name || (self.manager().is_some() && self.manager() != earlier.manager())
+    }
 }
 
 impl Membership {
@@ -195,6 +232,24 @@ impl Membership {
     /// Fails if the state cannot be read.
     pub fn all_of(state: &dyn StateReader, member: &Member) -> Result<Vec<Self>, ReadError> {
         all_pages(|after| Self::of_member(state, member, after, PAGE_MAX))
+    }
+
+    /// Returns all memberships that the `Members` manifests of `manager` have granted.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be read.
+    pub fn all_managed_by(
+        state: &dyn StateReader,
+        manager: &Manager,
+    ) -> Result<Vec<Self>, ReadError> {
+        all_pages(|after| {
+            let mut page =
+                parse_page(MEMBERSHIPS.list(state, EnvironmentId::NONE, after, PAGE_MAX)?)?;
+            page.items.retain(|held| {
+                held.declared_in.as_ref().and_then(Declaration::manager) == Some(manager)
+            });
+            Ok(page)
+        })
     }
 
     /// Returns all memberships that have the custom role `name`, or are confined by it.

@@ -8,12 +8,13 @@ use tidegate_control_admin_users::{
     members::{self, Declared, MembersManifest},
     users,
 };
+use tidegate_control_rights::{MEMBERSHIPS, Manager, Membership, Target};
 use tidegate_model::{
     Violation,
     access::{MEMBERS, MembersSpec, USER_MANIFEST, UserSpec},
 };
 use tidegate_proto::admin::v1::{ApplyResult, apply_result::Outcome};
-use tidegate_state::StateReader;
+use tidegate_state::{Collection as _, EnvironmentId, StateReader};
 
 use super::{ParsedApply, batch::Batch};
 
@@ -58,13 +59,18 @@ impl Batch<'_> {
         Ok(())
     }
 
-    /// Makes memberships match. Runs last, because the request may create the targets.
-    pub(super) fn add_members(&mut self, stored: &dyn StateReader) -> Result<(), AdminError> {
+    /// Makes memberships match. Runs last, because the request may create the targets. Returns those targets.
+    pub(super) fn add_members(
+        &mut self,
+        stored: &dyn StateReader,
+    ) -> Result<BTreeSet<Target>, AdminError> {
         let manifests = self.manifests(&MEMBERS);
         if manifests.is_empty() || !self.violations.is_empty() {
-            return Ok(());
+            return Ok(BTreeSet::new());
         }
-        let (mut after, mut targets) = (dry_run::after(stored, &self.write)?, BTreeSet::new());
+        let manager = self.manager();
+        let mut after = dry_run::after(stored, &self.write)?;
+        let mut targets = BTreeSet::new();
         for (index, source, document) in manifests {
             let Some(spec) = MembersSpec::read(&document.canonical) else {
                 continue;
@@ -72,6 +78,7 @@ impl Batch<'_> {
             let manifest = MembersManifest {
                 name: &document.name,
                 spec: &spec,
+                manager: manager.as_ref(),
                 prunes: self.parsed.prunable.is_some(),
             };
             let result = match members::declare(
@@ -99,7 +106,65 @@ impl Batch<'_> {
             };
             self.record_step(index, &source, result)?;
         }
+        Ok(targets)
+    }
+
+    /// When pruning, ends the memberships that removed manifests have granted. `described` has the targets of the others.
+    pub(super) fn prune_members(
+        &mut self,
+        stored: &dyn StateReader,
+        described: &BTreeSet<Target>,
+    ) -> Result<(), AdminError> {
+        let prunes = self.parsed.prunable.is_some() && self.violations.is_empty();
+        let Some(manager) = self.manager().filter(|_| prunes) else {
+            return Ok(());
+        };
+        let removed = members::of_removed_manifests(stored, &manager, described)?;
+        if removed.is_empty() {
+            return Ok(());
+        }
+        let after = dry_run::after(stored, &self.write)?;
+        for membership in removed {
+            let current = Membership::get(&after, &membership.target, &membership.member)?;
+            let is_untouched = current.is_some_and(|(current, _)| current == membership);
+            if is_untouched && self.may_prune(stored, &membership)? {
+                self.record_removed_member(&membership)?;
+                members::delete(stored, &mut self.write, &membership)?;
+            }
+        }
         Ok(())
+    }
+
+    /// Any team can give its manifests the name of another's manager, and make the caller an owner of its objects. So the
+    /// caller must be the primary owner of those, or an administrator.
+    fn may_prune(
+        &self,
+        stored: &dyn StateReader,
+        membership: &Membership,
+    ) -> Result<bool, AdminError> {
+        let target = &membership.target;
+        if target.is_owned() && !self.principal.rights(target)?.is_admin() {
+            let owner = Membership::primary_owner(stored, target)?;
+            if !owner.is_some_and(|(owner, _)| self.principal.is(&owner.member)) {
+                return Ok(false);
+            }
+        }
+        let deletion = MEMBERSHIPS.delete_op(EnvironmentId::NONE, &membership.id());
+        self.parsed
+            .registry
+            .allows(stored, self.principal, deletion)
+    }
+
+    fn manager(&self) -> Option<Manager> {
+        (!self.parsed.managed_by.is_empty()).then(|| Manager {
+            environment: self.parsed.environment.clone(),
+            name: self.parsed.managed_by.clone(),
+        })
+    }
+
+    fn record_removed_member(&mut self, membership: &Membership) -> Result<(), AdminError> {
+        let name = format!("{} in {}", membership.member, membership.target);
+        self.record_deletion("Member", &membership.id(), &name, None)
     }
 
     fn members_result(
@@ -111,12 +176,7 @@ impl Batch<'_> {
             dry_run, prunable, ..
         } = self.parsed;
         for extra in declared.unlisted.iter().filter(|_| prunable.is_some()) {
-            self.record_deletion(
-                "Member",
-                &extra.id(),
-                &format!("{} in {}", extra.member, extra.target),
-                None,
-            )?;
+            self.record_removed_member(extra)?;
         }
         // `diff` is a dry run, and must show a member who was added by hand.
         let differs = !declared.changes.is_empty()

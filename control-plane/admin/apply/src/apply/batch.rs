@@ -107,7 +107,8 @@ fn attempt(
     if !batch.newly_rejected.is_empty() {
         return Ok(Err(batch.newly_rejected));
     }
-    batch.add_members(state)?;
+    let member_targets = batch.add_members(state)?;
+    batch.prune_members(state, &member_targets)?;
     batch.report_terms(state)?;
     batch.report_managers(state)?;
     batch.name_denied_document(state)?;

@@ -1,9 +1,12 @@
 //! Prepares the write that makes the members of a target match a `Members` manifest.
 
-use std::{collections::BTreeMap, fmt::Display};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+};
 
 use tidegate_control_admin_core::{AdminError, PreparedWrite, lookup, registry::Registry};
-use tidegate_control_rights::{Declaration, Member, Membership, Principal, Target};
+use tidegate_control_rights::{Declaration, Manager, Member, Membership, Principal, Target};
 use tidegate_model::{
     Notice, NoticeCode, Violation,
     access::{Action, MemberSpec, MembersSpec, MembersTarget, OWNER, PRIMARY_OWNER, Permission},
@@ -42,12 +45,38 @@ impl Declared {
 pub struct MembersManifest<'a> {
     pub name: &'a str,
     pub spec: &'a MembersSpec,
+    pub manager: Option<&'a Manager>,
     /// Whether the members that something else has added are removed too.
     pub prunes: bool,
 }
 
-/// Returns a stored membership as one that `declaration` grants, unless a document grants it already or the caller may
-/// not change it.
+impl MembersManifest<'_> {
+    fn declaration(self) -> Declaration {
+        Declaration::Members {
+            name: self.name.to_owned(),
+            manager: self.manager.cloned(),
+        }
+    }
+}
+
+/// Returns the memberships that `manager` has granted in other targets than `described`, so by manifests that were
+/// removed. A primary owner and a Gateway API controller stay, as they do when a manifest omits them.
+pub fn of_removed_manifests(
+    state: &dyn StateReader,
+    manager: &Manager,
+    described: &BTreeSet<Target>,
+) -> Result<Vec<Membership>, AdminError> {
+    let mut granted = Membership::all_managed_by(state, manager)?;
+    granted.retain(|held| {
+        !described.contains(&held.target)
+            && !held.is_primary_owner()
+            && gateway_controller::controller_role(held).is_none()
+    });
+    Ok(granted)
+}
+
+/// Returns a stored membership as one that `declaration` grants, unless it stays with the document that grants it
+/// already, or the caller may not change it.
 pub fn adopted(
     state: &dyn StateReader,
     principal: &Principal<'_>,
@@ -55,7 +84,8 @@ pub fn adopted(
     membership: &Membership,
     declaration: &Declaration,
 ) -> Result<Option<Membership>, AdminError> {
-    if membership.declared_in.is_some() || membership.is_mapped {
+    let earlier = membership.declared_in.as_ref();
+    if earlier.is_some_and(|earlier| !declaration.succeeds(earlier)) || membership.is_mapped {
         return Ok(None);
     }
     let adopted = Membership {
@@ -79,8 +109,9 @@ pub fn declare(
     principal: &Principal<'_>,
     registry: Registry,
     environment: &EnvironmentId,
-    MembersManifest { name, spec, prunes }: MembersManifest<'_>,
+    manifest: MembersManifest<'_>,
 ) -> Result<Declared, AdminError> {
+    let MembersManifest { spec, prunes, .. } = manifest;
     if let Some(other) = spec
         .environment
         .as_ref()
@@ -95,7 +126,7 @@ pub fn declare(
         .map(|one| (one.member.clone(), one))
         .collect();
     let mut wanted = all_listed(state, principal, &target, spec, &before)?;
-    let declaration = Declaration::Members(name.to_owned());
+    let declaration = manifest.declaration();
     for membership in wanted.values_mut() {
         if before.get(&membership.member) != Some(membership) {
             membership.declared_in = Some(declaration.clone());
@@ -119,7 +150,7 @@ pub fn declare(
         if wanted.contains_key(&extra.member) {
             continue;
         }
-        if extra.declared_in.as_ref() == Some(&declaration) {
+        if extra.declared_in.as_ref().and_then(Declaration::manifest) == Some(manifest.name) {
             changes::delete(state, &mut declared.write, extra)?;
             declared.changes.push(format!("-{}", line(extra)));
             continue;

@@ -51,7 +51,7 @@ pub(super) fn keep(
     notices
 }
 
-fn controller_role(held: &Membership) -> Option<String> {
+pub(super) fn controller_role(held: &Membership) -> Option<String> {
     let (Target::Environment(_), Member::User(user)) = (&held.target, &held.member) else {
         return None;
     };

@@ -12,7 +12,7 @@ mod tests;
 
 pub use self::{
     changes::{delete, granted, ownership, store},
-    declare::{Declared, MembersManifest, adopted, declare, line},
+    declare::{Declared, MembersManifest, adopted, declare, line, of_removed_manifests},
     former_ids::{former_id_key, resolve_former_id},
     names::{grantable_role, groups_of, render_member, render_owner},
     rights::MembershipRules,

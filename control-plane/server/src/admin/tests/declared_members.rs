@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use tidegate_control_rights::{Membership, Target};
+use tidegate_proto::admin::v1::ApplyRequest;
 use tidegate_state::ApiId;
 
 use super::cluster::{ADMIN, Cluster, ENV, api, members, with};
@@ -83,4 +84,58 @@ fn a_document_leaves_what_another_has_granted() {
         .draft("ada", &[shop(), members("api/shop", json!([]))])
         .unwrap();
     assert_eq!(names(&cluster), ["ada", "bob"]);
+}
+
+fn managed_by(manager: &str, prune: bool) -> ApplyRequest {
+    ApplyRequest {
+        managed_by: manager.to_owned(),
+        prune,
+        ..ApplyRequest::default()
+    }
+}
+
+#[test]
+fn pruning_ends_the_memberships_of_a_removed_manifest() {
+    let listing = members(
+        "api/shop",
+        json!([{"user": "ada", "roles": ["PRIMARY_OWNER"]}, {"user": "bob", "roles": ["OWNER"]}]),
+    );
+    let renamed = with(listing.clone(), "metadata.name", "renamed");
+    let other = api("other", "/other");
+    for (documents, request, expected) in [
+        (vec![other.clone()], managed_by("git", true), &["ada"][..]),
+        (
+            vec![other.clone()],
+            managed_by("git", false),
+            &["ada", "bob"],
+        ),
+        (vec![other], managed_by("another", true), &["ada", "bob"]),
+        (vec![renamed], managed_by("git", true), &["ada", "bob"]),
+    ] {
+        let mut cluster = Cluster::new();
+        cluster.draft("ada", &[shop()]).unwrap();
+        let listed = std::slice::from_ref(&listing);
+        cluster.draft("ada", listed).unwrap();
+        cluster
+            .apply("ada", listed, managed_by("git", false))
+            .unwrap();
+        cluster.apply("ada", &documents, request).unwrap();
+        assert_eq!(names(&cluster), expected, "{documents:?}");
+    }
+}
+
+#[test]
+fn a_renamed_manifest_still_ends_its_memberships() {
+    let listing = |name, entries| with(members("api/shop", entries), "metadata.name", name);
+    let mut cluster = Cluster::new();
+    cluster.draft("ada", &[shop()]).unwrap();
+    for name in ["first", "second"] {
+        cluster
+            .draft("ada", &[listing(name, json!([{"user": "bob"}]))])
+            .unwrap();
+    }
+    cluster
+        .draft("ada", &[listing("second", json!([]))])
+        .unwrap();
+    assert_eq!(names(&cluster), ["ada"]);
 }

@@ -165,7 +165,10 @@ fn pruning_members_leaves_a_controller_only_its_own_role() {
     let target = Target::in_environment(ENV);
     let left = Membership::all_in(&cluster.state, &target).unwrap();
     let expected = Membership {
-        declared_in: Some(Declaration::Members("members".to_owned())),
+        declared_in: Some(Declaration::Members {
+            name: "members".to_owned(),
+            manager: None,
+        }),
         ..Membership::new(target, Member::User(UserId::unchecked(user)), [own])
     };
     assert_eq!(left, [expected]);
