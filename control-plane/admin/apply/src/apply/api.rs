@@ -7,7 +7,7 @@ use tidegate_control_admin_core::{
 };
 use tidegate_control_rights::Target;
 use tidegate_model::{
-    Kind, Notice, Violation,
+    Edition, Kind, Notice, Violation,
     access::{Action, Permission},
     deployed_part::deployed_part,
     document::ApiDocument,
@@ -131,7 +131,8 @@ impl<'a> Batch<'a> {
         };
         let mut notices = [api.notices.as_slice(), &warnings, &members.notices].concat();
         notices.extend(self.take_contents(index, &mut document, before.as_ref())?);
-        let unknown = unknown_groups(self.state, &document, before.as_ref(), &mut self.violations);
+        let tolerated = before.as_ref().filter(|_| api.edition != Edition::V2);
+        let unknown = unknown_groups(self.state, &document, tolerated, &mut self.violations);
         notices.extend(unknown?);
         let started = self.is_started(api, stored.as_ref());
         let same_state = stored

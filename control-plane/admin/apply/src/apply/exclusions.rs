@@ -16,16 +16,16 @@ lenient_structs! {
     }
 }
 
-/// Adds a violation for each new name of such a group, which would exclude no one. Returns a warning for each unknown ID,
-/// which excludes everyone.
+/// Adds a violation for each name of such a group, which would exclude no one, unless the version `tolerated` has it too.
+/// Returns a warning for those, and for each unknown ID, which excludes everyone.
 pub(super) fn unknown_groups(
     state: &dyn StateReader,
     document: &Value,
-    before: Option<&Value>,
+    tolerated: Option<&Value>,
     violations: &mut Vec<Violation>,
 ) -> Result<Vec<Notice>, AdminError> {
-    // A stored name must not keep the API from being changed.
-    let stored = before.into_iter().flat_map(plans_of).map(Plan::of);
+    // REST sends the whole API for any change, such as closing a plan, which a stored name must not prevent.
+    let stored = tolerated.into_iter().flat_map(plans_of).map(Plan::of);
     let stored: Vec<_> = stored.flat_map(|plan| plan.excluded_groups).collect();
     let mut notices = Vec::new();
     let plans = plans_of(document).iter().map(Plan::of).enumerate();

@@ -1,10 +1,10 @@
 //! Plans that exclude groups which do not exist.
 
 use serde_json::json;
-use tidegate_control_admin_core::{DraftSummary, testing::assert_rejected};
+use tidegate_control_admin_core::{DraftSummary, PreparedWrite, testing::assert_rejected};
 use tidegate_control_admin_subscriptions::subscriptions::is_offered;
-use tidegate_control_rights::Target;
-use tidegate_state::query;
+use tidegate_control_rights::{GROUPS, Target};
+use tidegate_state::{Collection as _, EnvironmentId, query};
 
 use super::{
     cluster::{ADMIN, Cluster, ENV, api, manifest},
@@ -50,4 +50,24 @@ fn an_unknown_id_is_reported_and_excludes_every_consumer() {
             "{group}"
         );
     }
+}
+
+#[test]
+fn a_stored_name_is_rejected_in_v2_once_its_group_is_unknown() {
+    let shop = |version| {
+        let plan = json!({"name": "Keys", "security": "api-key", "excludedGroups": ["press"]});
+        let spec = json!({"path": "/shop", "target": "http://backend.example", "description": version, "plans": [plan]});
+        json!({"apiVersion": "tidegate/v2", "kind": "Api", "metadata": {"name": "shop"}, "spec": spec})
+    };
+    let mut cluster = Cluster::new();
+    let documents = [shop("first"), manifest("Group", "press", json!({}))];
+    cluster.deploy(ADMIN, &documents).unwrap();
+    let deletion = vec![GROUPS.delete_op(EnvironmentId::NONE, "press")];
+    cluster
+        .commit(ADMIN, PreparedWrite::from(deletion))
+        .unwrap();
+    assert_rejected(
+        cluster.deploy(ADMIN, &[shop("second")]),
+        "a group that exists",
+    );
 }
