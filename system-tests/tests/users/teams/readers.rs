@@ -43,6 +43,24 @@ fn only_an_editor_reads_a_secret() -> anyhow::Result<()> {
 }
 
 #[test]
+fn a_reader_cannot_promote_secrets_into_an_environment_of_their_own() -> anyhow::Result<()> {
+    let system = start()?;
+    let admin = Caller::admin(&system)?;
+    admin.ok("environment create sandbox")?;
+    admin.apply(&with_secret("hush"), "--deploy")?;
+    let roles = [
+        "--api pay --role REVIEWER",
+        "--in-environment --role API_PUBLISHER --env sandbox",
+    ];
+    let ada = admin.user("ada", &roles)?;
+    for option in ["", "--dry-run"] {
+        let line = format!("promote pay --to sandbox {option}");
+        ada.fails(&line, "API_DEFINITION[U]")?;
+    }
+    Ok(())
+}
+
+#[test]
 fn every_command_needs_consent_to_open_an_api() -> anyhow::Result<()> {
     let system = start()?;
     let admin = Caller::admin(&system)?;
