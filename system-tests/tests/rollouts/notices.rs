@@ -1,10 +1,10 @@
-//! The command says what a rollout does not protect.
+//! A rollout is rejected if it would not protect what it seems to.
 
 use super::fixture::{Fleet, shop};
 
 #[test]
-fn a_rollout_rejects_gates_without_analytics_and_warns_of_plans_that_stay_open()
--> anyhow::Result<()> {
+fn a_rollout_rejects_gates_without_analytics_and_plans_that_would_stay_open() -> anyhow::Result<()>
+{
     let system = Fleet::start("1")?.system;
     let start = |definition: &str, options: &[&str]| {
         system.ok(&["apply", "-f", &system.write("shop.yaml", definition)?])?;
@@ -27,7 +27,7 @@ fn a_rollout_rejects_gates_without_analytics_and_warns_of_plans_that_stay_open()
     check(&uncounted, &["--allow-failures"], 0, "")?;
 
     system.ok(&["deploy", "Shop"])?;
+    check(&plain, &[], 1, "no baseline")?;
     let closed = plain.replacen("status: published", "status: closed", 1);
-    check(&closed, &[], 1, "no baseline")?;
-    check(&closed, &["--allow-failures"], 0, "stays open")
+    check(&closed, &["--allow-failures"], 1, "would stay open")
 }

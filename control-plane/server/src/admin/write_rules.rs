@@ -9,7 +9,7 @@ use tidegate_control_admin_apis::{
     deployments::{FeatureLevels, ListenerServers},
     impact::ChangeImpact,
     isolation::{Owners, TeamIsolation, UsedIds},
-    rollouts::{RolloutEnds, RolloutNotices},
+    rollouts::{GatesNeedAnalytics, RolloutEnds},
 };
 use tidegate_control_admin_certificates::{
     CertificateChecks, HostClaims, PublishCertificates, TagCoverage,
@@ -65,7 +65,7 @@ pub(super) fn write_rules(
             Box::new(ExpandedApis),
             Box::new(RequiredReviews),
             Box::new(MinimumScore(scorer.clone())),
-            Box::new(RolloutNotices),
+            Box::new(GatesNeedAnalytics),
             Box::new(TagCoverage),
             Box::new(ListenerServers(edges.cloned())),
             Box::new(EndpointTenants(edges.cloned())),

@@ -16,7 +16,7 @@ pub(crate) use self::{
     history::{History, deployments},
     object::object_bytes,
     render::rejection,
-    strategy::{stage_asset, withdrawn_keyless_plans},
+    strategy::stage_asset,
     withdrawn::ACTOR,
 };
 pub use self::{

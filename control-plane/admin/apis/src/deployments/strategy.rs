@@ -80,10 +80,19 @@ pub fn stage(
         return Ok(vec![deploy.into()]);
     };
     // Later waves would keep the plan open, and a failed gate would reopen it. Other plans close with their subscriptions.
-    // A caller who asks for waves chooses to withdraw it gradually.
-    if matches!(choice, StrategyChoice::Default) && !withdrawn_keyless_plans(&old, &new).is_empty()
-    {
-        return Ok(vec![deploy.into()]);
+    if let Some(plan) = withdrawn_keyless_plan(&old, &new) {
+        if matches!(choice, StrategyChoice::Default) {
+            return Ok(vec![deploy.into()]);
+        }
+        let message = format!(
+            "the keyless plan {:?} would stay open until the last wave, and open again if a gate fails: deploy this \
+             change with `tidegate deploy --no-waves`",
+            plan.name
+        );
+        return Err(AdminError::precondition(
+            ErrorCode::RolloutNotPossible,
+            message,
+        ));
     }
     let source = "/services/dynamicProperty";
     if old.definition.pointer(source) != new.definition.pointer(source) {
@@ -102,11 +111,11 @@ pub fn stage(
     Ok(vec![deploy.into(), rollout])
 }
 
-/// Returns the plans that admit anonymous clients in `old`, but not in `new`.
-pub(crate) fn withdrawn_keyless_plans(old: &ApiObject<Value>, new: &ApiObject<Value>) -> Vec<Plan> {
-    let (mut plans, kept) = (keyless_plans(old), keyless_plans(new));
-    plans.retain(|plan| kept.iter().all(|other| other.id != plan.id));
-    plans
+/// Returns a plan that admits anonymous clients in `old`, but not in `new`.
+fn withdrawn_keyless_plan(old: &ApiObject<Value>, new: &ApiObject<Value>) -> Option<Plan> {
+    let kept = keyless_plans(new);
+    let mut plans = keyless_plans(old).into_iter();
+    plans.find(|plan| kept.iter().all(|other| other.id != plan.id))
 }
 
 fn keyless_plans(api: &ApiObject<Value>) -> Vec<Plan> {

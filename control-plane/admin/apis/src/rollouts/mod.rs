@@ -3,8 +3,8 @@
 
 mod enforce;
 mod events;
+mod gate_analytics;
 mod leader;
-mod notices;
 mod observe;
 mod render;
 mod rolled_back;
@@ -13,7 +13,7 @@ mod service;
 pub use self::{
     enforce::{RolloutEnds, RolloutRules},
     events::RolloutEvent,
+    gate_analytics::GatesNeedAnalytics,
     leader::Leader,
-    notices::RolloutNotices,
     service::RolloutService,
 };

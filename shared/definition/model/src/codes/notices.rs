@@ -141,8 +141,6 @@ codes! {
             => "Run `tidegate review ask`, and apply again once the review is accepted.",
         RolloutByTenant = "rollout-by-tenant": "A rollout may change a Kafka cluster, so its waves take whole tenants."
             => "To try other changes on a few edges first, deploy them separately.",
-        RolloutKeepsPlan = "rollout-keeps-plan": "A rollout withdraws a keyless plan, which the edges outside its waves still serve."
-            => "To close the plan on all edges at once, run `tidegate rollout promote`.",
         RouteTaken = "route-taken": "A path takes requests from another team's API, or loses requests to it."
             => "Choose another host or path, unless this is intended.",
         ShadowedName = "shadowed-name": "A name or ID also identifies another resource."

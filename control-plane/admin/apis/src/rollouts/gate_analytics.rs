@@ -1,18 +1,16 @@
-//! Rejects the rollout of an API whose gates could never fire, and tells the caller what a rollout does not protect.
+//! Rejects the rollout of an API whose gates could never fire.
 
 use serde_json::Value;
 use tidegate_control_admin_core::{AdminError, CheckRule, PendingWrite, lookup, write::Notices};
 use tidegate_control_distribution::rollouts::Rollout;
-use tidegate_model::{Api, ApiObject, ErrorCode, Kind, Notice, NoticeCode, rollout::Strategy};
+use tidegate_model::{Api, ApiObject, ErrorCode, rollout::Strategy};
 use tidegate_state::{Op, RolloutSubject, op::Deploy};
 
-use crate::deployments::withdrawn_keyless_plans;
+/// The write rule that rejects gates without analytics.
+pub struct GatesNeedAnalytics;
 
-/// The write rule that rejects gates without analytics, and warns of plans that stay open.
-pub struct RolloutNotices;
-
-impl CheckRule for RolloutNotices {
-    fn check(&self, write: &PendingWrite<'_>, notices: &mut Notices) -> Result<(), AdminError> {
+impl CheckRule for GatesNeedAnalytics {
+    fn check(&self, write: &PendingWrite<'_>, _notices: &mut Notices) -> Result<(), AdminError> {
         for op in &write.prepared.ops {
             if let Op::Deploy(deploy) = op
                 && deploy.is_candidate
@@ -23,9 +21,6 @@ impl CheckRule for RolloutNotices {
                 let new = serde_json::from_slice(&deploy.object)
                     .map_err(|error| AdminError::Internal(format!("a new object: {error}")))?;
                 require_analytics(&strategy, &old, &new)?;
-                for notice in open_plans(&old, &new) {
-                    notices.add(Kind::Api, &deploy.api_id, notice);
-                }
             }
         }
         Ok(())
@@ -72,15 +67,4 @@ fn require_analytics(
         ErrorCode::RolloutNotPossible,
         message,
     ))
-}
-
-/// Other plans close on all edges at once, with their subscriptions.
-fn open_plans(old: &ApiObject<Value>, new: &ApiObject<Value>) -> impl Iterator<Item = Notice> {
-    withdrawn_keyless_plans(old, new).into_iter().map(|plan| {
-        let message = format!(
-            "the keyless plan {:?} stays open on each edge until a wave reaches it, and opens again if the rollout fails",
-            plan.name
-        );
-        Notice::new(NoticeCode::RolloutKeepsPlan, "plans", message)
-    })
 }
