@@ -23,6 +23,9 @@ pub(crate) struct LintArgs {
     /// Exit with 1 for any warning too
     #[arg(long)]
     pub strict: bool,
+    /// Also warn of each part that behaves differently than in the previous release
+    #[arg(long)]
+    pub upgrade: bool,
 }
 
 /// Ownership and pruning options.

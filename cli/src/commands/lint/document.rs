@@ -22,18 +22,10 @@ pub(super) struct Findings {
     pub(super) notices: Vec<Notice>,
 }
 
-impl Findings {
-    fn with_changed_defaults(mut self, document: &SourceDocument) -> Self {
-        let notices = tidegate_check::edition::changed_defaults(document);
-        self.notices.extend(notices);
-        self
-    }
-}
-
 pub(super) fn check(document: &SourceDocument) -> Findings {
     match document {
-        SourceDocument::Api(api) => check_api(api).with_changed_defaults(document),
-        SourceDocument::Asset(asset) => check_asset(asset).with_changed_defaults(document),
+        SourceDocument::Api(api) => check_api(api),
+        SourceDocument::Asset(asset) => check_asset(asset),
         SourceDocument::Manifest(manifest) => Findings {
             violations: check_manifest(manifest),
             undeployable: Vec::from_iter(

@@ -1,8 +1,8 @@
 //! Parses files, and checks their documents.
 
-use tidegate_check::parse_file;
+use tidegate_check::{edition::changed_defaults, parse_file};
 use tidegate_model::{
-    SourceDocument, Violation,
+    Notice, SourceDocument, Violation,
     document::{Lines, resolve_references},
 };
 use tidegate_proto::admin::v1::SourceDocument as Source;
@@ -25,6 +25,11 @@ pub(crate) struct Linted {
 
 impl Linted {
     pub(crate) fn of(sources: &[Source]) -> Self {
+        Self::listing(sources, changed_defaults)
+    }
+
+    /// Also reports what `changes` finds in each document.
+    pub(super) fn listing(sources: &[Source], changes: fn(&SourceDocument) -> Vec<Notice>) -> Self {
         let mut report = Report::default();
         let (mut documents, mut lines) = (Vec::new(), Vec::new());
         let mut are_all_read = true;
@@ -43,6 +48,7 @@ impl Linted {
         for ((source, document), lines) in documents.iter().zip(&lines) {
             let mut found = test_suite::check(document, &documents, are_all_read)
                 .unwrap_or_else(|| document::check(document));
+            found.notices.extend(changes(document));
             if found.violations.is_empty() {
                 relations.check(source, document, &mut found);
             }

@@ -33,6 +33,7 @@ mod target_tests;
 mod tests;
 #[cfg(test)]
 mod token_tests;
+mod upgrade;
 
 pub use conversion::{Converted, ConvertedFile, Unconvertible, convert_to_v2};
 pub use defaults::{MarkedField, marked_fields, write_defaults};
@@ -42,6 +43,7 @@ pub use manifest::read_unchecked;
 pub use names::unknown_fields;
 pub use other_names::equivalent_of;
 pub use safe_defaults::{
-    changed_defaults, missing_safe_defaults, safe_default_differences, spell_out_old_defaults,
-    without_new_defaults, write_safe_defaults,
+    missing_safe_defaults, safe_default_differences, spell_out_old_defaults, without_new_defaults,
+    write_safe_defaults,
 };
+pub use upgrade::{changed_defaults, upgrade_changes};

@@ -69,43 +69,6 @@ pub fn safe_default_differences(kind: Kind, canonical: &Value) -> Vec<Notice> {
     missing.iter().map(describe).collect()
 }
 
-/// Describes how a `tidegate/v2` export of the previous release behaves differently when it is applied again.
-///
-/// An export is recognised by its ID. Those of this release spell out the fields in question.
-#[must_use]
-pub fn changed_defaults(document: &SourceDocument) -> Vec<Notice> {
-    let (kind, canonical, defaulted, id) = match document {
-        SourceDocument::Api(api) => (Kind::Api, &api.canonical, &api.defaulted, &api.id),
-        SourceDocument::Asset(asset) => (
-            asset.kind.kind(),
-            &asset.canonical,
-            &asset.defaulted,
-            &asset.id,
-        ),
-        _ => return Vec::new(),
-    };
-    if id.is_none() || defaulted.is_empty() || document.edition() != Edition::V2 {
-        return Vec::new();
-    }
-    let mut written = canonical.clone();
-    for path in defaulted {
-        remove(&mut written, path);
-    }
-    let describe = |field: MarkedField| {
-        let (old, new) = (&field.v1, &field.v2);
-        let message = format!(
-            "it is absent, so it gets {new}; a version that 0.4.0 has deployed behaves as with {old}"
-        );
-        let remedy = format!("Write {new} to confirm the change, or {old} to prevent it.");
-        Notice::new(NoticeCode::Converted, field.written_path(), message).with_remedy(remedy)
-    };
-    missing_safe_defaults(kind, &written)
-        .into_iter()
-        .filter(MarkedField::is_new_in_v2)
-        .map(describe)
-        .collect()
-}
-
 /// Writes the safe defaults into a document of any format but `tidegate/v2`.
 pub(super) fn complete(document: &mut SourceDocument, level: u32) {
     match document {

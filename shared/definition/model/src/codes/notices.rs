@@ -16,7 +16,7 @@ codes! {
             => "For a part, write `aud.toString().contains('a')`. For a whole audience, write `aud.containsAll({'a'})`, or `[].concat(aud).includes('a')` in a script.",
         BatchGrowth = "batch-growth": "A step can make a batch of Kafka records larger than its topic allows."
             => "Raise the topic's `max.message.bytes`; 4194304 is enough for clients with default settings. To remove the warning, then state the largest batch as `batchBytesMax` of `kafka-produce-rules` in the same flow.",
-        Converted = "converted": "A setting of a v1 or v2 definition behaves differently after its conversion, or is dropped. Or an export of the previous release lacks a field whose default has changed."
+        Converted = "converted": "A setting of a v1 or v2 definition behaves differently after its conversion, or is dropped. Or a part of a document behaves differently than in the previous release."
             => "Check the converted definition, which `tidegate export` prints, and keep that in place of the old file.",
         Default = "default": "A value is not known, and the default is used in its place."
             => "Use one of the values that `tidegate explain` lists for the field.",

@@ -7,7 +7,7 @@ use super::{
     edit::{Edit, SPEC},
     flows, omissions, short_forms,
 };
-use crate::edition::{manifest::read_unchecked, safe_defaults::changed_defaults};
+use crate::edition::{manifest::read_unchecked, upgrade::changed_defaults};
 
 /// How often one list of edits may have the manifest read. The edits that remain are skipped.
 const READS_MAX: usize = 200;
