@@ -87,12 +87,14 @@ def generate(name: str, random: Random) -> Entry:
 
 
 def blacklist(name: str, pattern: str, targets: Iterable[str]) -> Entry:
-    """Only Tidegate denies a path that Gravitee would deny in another letter case, or without its final slash."""
+    """Only Tidegate denies a path that Gravitee would deny in another letter case, or with another ending."""
     cases = []
     for target in targets:
         path = target.partition("?")[0]
         exact = _ant.matches(pattern, f"/{name}", path)
-        loose = any(_ant.matches(pattern, f"/{name}", each, re.IGNORECASE) for each in (path, path.removesuffix("/")))
+        bare = path.removesuffix("/")
+        readings = (path, bare, f"{bare}/") if pattern.endswith("/") else (path, bare)
+        loose = any(_ant.matches(pattern, f"/{name}", each, re.IGNORECASE) for each in readings)
         cases.append(differing(target, 200, 403) if loose and not exact else Case(target))
     return {"blacklist": [rule(pattern)]}, cases
 

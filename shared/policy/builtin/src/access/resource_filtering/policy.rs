@@ -74,6 +74,8 @@ struct Rule {
     pattern: AntPattern,
     /// Whether the pattern is also compared with the full path, besides what follows the context path.
     is_absolute: bool,
+    /// Whether the pattern matches only paths that end in a slash.
+    needs_final_slash: bool,
     methods: Box<[MethodMatcher]>,
 }
 
@@ -116,6 +118,7 @@ fn compile_rules(
         compiled.push(Rule {
             pattern: ant,
             is_absolute: pattern.starts_with('/'),
+            needs_final_slash: pattern.ends_with('/') && !pattern.ends_with("/**/"),
             methods: methods.into(),
         });
     }
@@ -140,12 +143,14 @@ impl Rule {
                 .literals_before_variable()
                 .is_none_or(|literals| literals >= variant.context_length())
         };
-        // Most backends serve `/admin/` as `/admin`.
+        // Most backends serve `/admin/` and `/admin` alike.
         let matches = |path: &str| {
             let without_slash = path
                 .strip_suffix('/')
                 .filter(|rest| denies && !rest.is_empty());
+            let lacks_slash = denies && self.needs_final_slash && !path.ends_with('/');
             self.pattern.matches(path, denies)
+                || (lacks_slash && self.pattern.matches(&format!("{path}/"), denies))
                 || without_slash.is_some_and(|path| self.pattern.matches(path, denies))
         };
         matches(&variant.relative)

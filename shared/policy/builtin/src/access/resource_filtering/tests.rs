@@ -263,3 +263,21 @@ fn a_blacklist_with_subpaths_covers_the_tree() {
     let exact = json!({"blacklist": [{"pattern": "/admin"}]});
     assert_eq!(status(&exact, "GET", "/shop/admin/u"), 200);
 }
+
+#[test]
+fn a_blacklist_with_a_final_slash_also_denies_the_path_without_it() {
+    for (list, pattern, target, expected) in [
+        ("blacklist", "/admin/", "/shop/admin", 403),
+        ("blacklist", "/admin/", "/shop/admin/", 403),
+        ("blacklist", "/admin/", "/shop/Admin", 403),
+        ("blacklist", "/shop/admin/", "/shop/admin", 403),
+        ("blacklist", "/users/{id}/", "/shop/users/7", 403),
+        ("blacklist", "/users/*/", "/shop/users", 200),
+        ("blacklist", "/admin/", "/shop/admins", 200),
+        ("whitelist", "/admin/", "/shop/admin", 403),
+    ] {
+        let configuration = json!({list: [{"pattern": pattern}]});
+        let found = status(&configuration, "GET", target);
+        assert_eq!(found, expected, "{list} {pattern} {target}");
+    }
+}
