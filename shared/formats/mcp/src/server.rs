@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde::Serialize;
 use serde_json::{Value, json};
-use tidegate_json::RawObject;
+use tidegate_json::{RawObject, RoundedNumbers};
 use tidegate_model::api::McpTool;
 
 use crate::{HttpCall, Message, RpcError, message::nested};
@@ -116,7 +116,7 @@ impl ToolServer {
         self.response(message, uncached(json!({"tools": tools})))
     }
 
-    /// Returns the response to a tool call, from the response to its HTTP request.
+    /// Returns the response to a tool call as JSON text, from the response to its HTTP request. Numbers keep their digits.
     #[must_use]
     pub fn tool_result(
         &self,
@@ -124,7 +124,7 @@ impl ToolServer {
         status: u16,
         media_type: &str,
         body: &[u8],
-    ) -> Value {
+    ) -> String {
         let is_error = !(200..300).contains(&status);
         let content = match (media_type.split('/').next(), std::str::from_utf8(body)) {
             _ if is_error || body.is_empty() => {
@@ -142,8 +142,12 @@ impl ToolServer {
         let schema = message
             .tool()
             .and_then(|name| self.tools.get(name)?.definition.get("outputSchema"));
-        if let Some(schema) = schema.filter(|_| !is_error)
-            && let Ok(value) = serde_json::from_slice::<Value>(body)
+        let schema = schema.filter(|_| !is_error);
+        let rounded = schema.and_then(|_| RoundedNumbers::of(body));
+        let substituted = rounded.as_ref().map(RoundedNumbers::substituted);
+        if let Some(schema) = schema
+            && let Ok(value) =
+                serde_json::from_slice::<Value>(substituted.as_deref().unwrap_or(body))
         {
             // Gravitee's generated schemas have the body in a property, as those of the input do.
             let is_wrapped = schema["properties"].get(McpTool::BODY).is_some();
@@ -153,7 +157,13 @@ impl ToolServer {
                 value
             };
         }
-        self.response(message, result)
+        let response = self.response(message, result).to_string();
+        match rounded {
+            Some(rounded) => {
+                String::from_utf8_lossy(&rounded.restored(response.as_bytes())).into_owned()
+            }
+            None => response,
+        }
     }
 
     fn response(&self, message: &Message, result: Value) -> Value {

@@ -5,7 +5,7 @@ use tidegate_model::api::{McpTool, PathPart};
 
 use crate::{
     AccessList, Action, EventFilter, HttpCall, IdWriter, ListFilter, Message, MethodTooLate,
-    ResponseReader, UnreadableList, header_value,
+    ResponseReader, ToolServer, UnreadableList, header_value,
 };
 
 #[derive(Debug)]
@@ -295,4 +295,34 @@ fn a_request_names_only_known_tasks() {
         assert_eq!(restored(&body), None, "{params}");
     }
     assert_eq!(["a", "é"].map(header_value), ["a", "=?base64?w6k=?="]);
+}
+
+#[test]
+fn long_numbers_keep_their_digits_in_both_directions() {
+    const NUMBERS: &str = r#"{"a":12345678901234567890123,"b":[0.123456789012345678,1.5]}"#;
+    let wrapped = format!(r#"{{"bodySchema":{NUMBERS}}}"#);
+    for (schema, expected) in [
+        (json!({}), NUMBERS),
+        (json!({"properties": {"bodySchema": {}}}), wrapped.as_str()),
+    ] {
+        let tool = McpTool {
+            name: "pay".to_owned(),
+            definition: json!({"outputSchema": schema}),
+            method: "POST".to_owned(),
+            path: vec![PathPart::Literal("/pay".to_owned())],
+            query: vec!["n".to_owned()],
+            headers: Vec::new(),
+            content_type: "application/json".to_owned(),
+        };
+        let arguments = format!(r#"{{"n":0.123456789012345678,"bodySchema":{NUMBERS}}}"#);
+        let sent = HttpCall::new(&tool, &arguments).unwrap();
+        assert_eq!(sent.target, "/pay?n=0.123456789012345678");
+        assert_eq!(sent.body, NUMBERS);
+
+        let server = ToolServer::new("shop", "1", vec![tool]);
+        let call = message("tools/call", &json!({"name": "pay"}));
+        let result = server.tool_result(&call, 200, "application/json", NUMBERS.as_bytes());
+        let content = format!(r#""structuredContent":{expected}"#);
+        assert!(result.contains(&content), "{result}");
+    }
 }

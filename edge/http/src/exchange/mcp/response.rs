@@ -102,9 +102,7 @@ impl Mcp<'_> {
         let wrapping = transfer
             .services
             .run_or_offload(effort, &tools.server, move |server| {
-                server
-                    .tool_result(&message, status.as_u16(), &media_type, &body)
-                    .to_string()
+                server.tool_result(&message, status.as_u16(), &media_type, &body)
             });
         set_json(exchange, transfer, wrapping.await?);
         Ok(())
