@@ -12,6 +12,8 @@ use tidegate_policies::access::{
     oauth2::{self, OAuth2Config},
 };
 
+const ANY_AUDIENCE: &str = "anyAudience";
+
 lenient_structs! {
     /// The fields of an API, a plan, a flow or a step.
     struct Part<'a> {
@@ -70,37 +72,80 @@ pub(super) fn violations(document: &SourceDocument) -> Vec<Violation> {
 pub(super) fn confirm_any_audience(canonical: &mut Value) {
     for position in undecided(canonical) {
         if let Some(Value::Object(fields)) = canonical.pointer_mut(&position.pointer) {
-            fields.insert("anyAudience".to_owned(), true.into());
+            fields.insert(ANY_AUDIENCE.to_owned(), true.into());
         }
     }
 }
 
+/// Removes each `anyAudience: true` that only [`violations`] asks for. A cluster in an upgrade would reject the field, and
+/// behaves the same without it.
+pub(super) fn remove_confirmations(document: &mut SourceDocument) {
+    let canonical = match document {
+        SourceDocument::Api(api) => &mut api.canonical,
+        SourceDocument::Asset(asset) => &mut asset.canonical,
+        _ => return,
+    };
+    for position in positions(canonical, is_only_confirmed) {
+        if let Some(Value::Object(fields)) = canonical.pointer_mut(&position.pointer) {
+            fields.shift_remove(ANY_AUDIENCE);
+        }
+    }
+}
+
+/// With an `issuer`, edges require the field themselves.
+fn is_only_confirmed(kind: &str, configuration: &Value) -> bool {
+    let mut rest = configuration.clone();
+    let removed = rest
+        .as_object_mut()
+        .and_then(|fields| fields.shift_remove(ANY_AUDIENCE));
+    removed.is_some() && rest.get("issuer").is_none() && ignores_audience(kind, &rest)
+}
+
 fn undecided(canonical: &Value) -> Vec<Position> {
+    positions(canonical, ignores_audience)
+}
+
+/// Selects a configuration by its policy or its type of security, and its content.
+type Filter = fn(&str, &Value) -> bool;
+
+fn positions(canonical: &Value, filter: Filter) -> Vec<Position> {
     // Its entrypoint checks the audience for all plans.
     let is_mcp = Part::of(canonical).kind == ApiKind::McpProxy.as_str();
     let mut found = Vec::new();
-    collect(canonical, &Position::default(), is_mcp, &mut found);
+    collect(canonical, &Position::default(), is_mcp, filter, &mut found);
     found
 }
 
 /// Visits the objects in the lists of `value`, which lead to all plans, flows and steps.
-fn collect(value: &Value, position: &Position, is_mcp: bool, found: &mut Vec<Position>) {
+fn collect(
+    value: &Value,
+    position: &Position,
+    is_mcp: bool,
+    filter: Filter,
+    found: &mut Vec<Position>,
+) {
     let part = Part::of(value);
     if part.enabled.as_bool() == Some(false) || part.status == PlanStatus::Closed.as_str() {
         return;
     }
-    if ignores_audience(part.policy, part.configuration) {
+    if filter(part.policy, part.configuration) {
         found.push(position.field("configuration"));
     }
     if !is_mcp
         && !part.selection_rule.contains("aud")
-        && ignores_audience(part.security, part.security_configuration)
+        && filter(part.security, part.security_configuration)
     {
         found.push(position.field("security").field("configuration"));
     }
     for (name, field) in value.as_object().into_iter().flatten() {
         for (index, item) in field.as_array().into_iter().flatten().enumerate() {
-            collect(item, &position.field(name).item(index), is_mcp, found);
+            collect(
+                item,
+                &position.field(name).item(index),
+                is_mcp,
+                filter,
+                found,
+            );
         }
     }
 }

@@ -79,14 +79,17 @@ pub(super) fn read(
     }
     found.extend(overrides::violations(spec));
 
-    let document = with_defaults(manifest, level);
+    let mut document = with_defaults(manifest, level);
     let mut invalid = document
         .as_ref()
         .map_or_else(Vec::clone, strictness::violations);
     invalid.extend(document.iter().flat_map(counters::violations));
-    if let Ok(read) = &document {
+    if let Ok(read) = &mut document {
         invalid = merge(invalid, super::audiences::violations(read));
         invalid = merge(invalid, super::shadowed_guards::violations(read));
+        if level < SUPPORTED {
+            super::audiences::remove_confirmations(read);
+        }
     }
     for violation in &mut invalid {
         if let Some(name) = names.suggestions.get(&violation.path) {

@@ -1,12 +1,13 @@
 //! Plans and steps that would accept the tokens of strangers, or of other APIs.
 
 use serde_json::json;
+use tidegate_model::{Kind, SourceDocument};
 
 use super::{
-    convert_to_v2, parse_source,
+    convert_to_v2, parse_for_level, parse_source,
     tests::{PROXY, api, manifest},
 };
-use crate::{check, undeployable};
+use crate::{check, requirements, undeployable};
 
 const KEY_SET: &str = "publicKeyResolver: JWKS_URL, resolverParameter: 'https://id.test/keys'";
 
@@ -48,6 +49,27 @@ fn plans_and_steps_must_decide_on_the_audience() {
             );
             assert_eq!(exported.rejected, []);
         }
+    }
+}
+
+#[test]
+fn any_audience_can_be_written_during_an_upgrade() {
+    let server = ", resources: [{name: r, type: oauth2, configuration: {authorizationServerUrl: 'https://id.test', clientId: a, clientSecret: b}}]";
+    let issuer = "issuer: 'https://id.test'";
+    for (kind, settings, resources, needs_new_level) in [
+        ("jwt", KEY_SET, "", false),
+        ("oauth2", "oauthResource: r", server, false),
+        ("jwt", issuer, "", true),
+    ] {
+        let plan = plan(kind, &format!("{settings}, anyAudience: true"));
+        let text = manifest("Api", &format!("{PROXY}{resources}, {plan}"));
+        let mut documents = parse_for_level("a.yaml", text.as_bytes(), 8).unwrap();
+        let SourceDocument::Api(read) = documents.remove(0).0 else {
+            panic!("not an API");
+        };
+        let needed = requirements(Kind::Api, &read.canonical);
+        let is_new = needed.iter().any(|requirement| requirement.level > 8);
+        assert_eq!(is_new, needs_new_level, "{settings}: {needed:?}");
     }
 }
 
