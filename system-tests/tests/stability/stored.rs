@@ -9,14 +9,17 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use serde_json::json;
-use tidegate_testkit::{System, TEST_TIMEOUT, callback::Callback, eventually, http};
+use tidegate_testkit::{EdgeAddresses, System, TEST_TIMEOUT, callback::Callback, eventually, http};
 
 use super::{
     archive::{Archive, BACKUPS, CALLBACK, KEEP_ALL, KEYS, OUTPUTS, RESPONSE, compare_outputs},
     level_5, level_6, level_7, level_8,
     programs::{EU_EDGE, Edge, Process},
 };
-use crate::{cluster::extra_node::control, definitions::TIDEGATE};
+use crate::{
+    cluster::extra_node::control,
+    definitions::{TIDEGATE, keyed},
+};
 
 /// A node that starts on older data raises the cluster to this feature level.
 const MINIMUM_LEVEL: u32 = 8;
@@ -170,18 +173,41 @@ fn check_default_owner(system: &System) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// An edge without tags holds up the next level while it would lose the tagged APIs.
-fn check_untagged_edge(system: &System) -> anyhow::Result<()> {
+#[test]
+fn a_connected_edge_without_tags_gets_no_tagged_api_once_the_level_is_raised() -> anyhow::Result<()>
+{
+    let archive = Archive::unpack("1a46b3e7")?;
+    let system = archive.start_node()?;
+    let edge = connect_untagged_edge(&system)?.of("http")?;
+    system.ok(&["cluster", "raise-level"])?;
+    for (name, tags) in [("internal", "  tags: [internal]\n"), ("public", "")] {
+        let api = keyed(name, &format!("/{name}"), ([127, 0, 0, 1], 9).into()) + tags;
+        system.deploy("api.yaml", &api)?;
+    }
+    eventually("the untagged API to be served", TEST_TIMEOUT, || {
+        Ok(http::get(edge, "/public")?.status == 401)
+    })?;
+    assert_eq!(http::get(edge, "/internal")?.status, 404);
+    Ok(())
+}
+
+fn connect_untagged_edge(system: &System) -> anyhow::Result<EdgeAddresses> {
     let bundle = system.ok(&["token", "create", "--kind", "edge"])?;
     let bundle = system.write("plain.join", &bundle)?;
     let control = format!(
         "--control=https://{}",
         system.address("control", 0, "grpc")?
     );
-    system.add_edge("plain", &bundle, &[&control])?;
+    let addresses = system.add_edge("plain", &bundle, &[&control])?;
     eventually("the edge to connect", TEST_TIMEOUT, || {
         Ok(system.ok(&["edges"])?.contains("plain"))
     })?;
+    Ok(addresses)
+}
+
+/// An edge without tags holds up the next level while it would lose the tagged APIs.
+fn check_untagged_edge(system: &System) -> anyhow::Result<()> {
+    connect_untagged_edge(system)?;
     let error = system.fails(&["cluster", "raise-level"])?;
     ensure!(
         error.contains("plain") && error.contains("add '*'"),
