@@ -31,7 +31,7 @@ pub use methods::DatePattern;
 pub use program::SecretUse;
 pub use requirements::{EvalCost, Requirements};
 pub use scope::{Key, Lookup, MissingValues, ParsedBody, SECRETS, Scope, Segment, TimeAndRandom};
-pub use template::Comparison;
+pub use template::{AffirmedTest, Comparison};
 pub use template::{
     Condition, ConditionEffect, EntryReads, Escaping, EvaluatedPart, Piece, TargetUse, Template,
 };

@@ -4,6 +4,8 @@
 //! written into it, and it is checked. The last two need the schemas of policies, so the model's own parser rejects this edition.
 
 mod audiences;
+#[cfg(test)]
+mod condition_tests;
 mod conversion;
 mod cors;
 mod counters;

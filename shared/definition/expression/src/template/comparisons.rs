@@ -53,7 +53,7 @@ impl Comparison {
     }
 }
 
-fn parse(source: &str) -> Option<Expr> {
+pub(super) fn parse(source: &str) -> Option<Expr> {
     if source.starts_with('#') {
         return syntax::parse(source, 0).ok();
     }
@@ -106,7 +106,7 @@ fn equality(left: &Expr, right: &Expr) -> Option<Comparison> {
 }
 
 /// Splits `target.name` and `target['name']`.
-fn member(expr: &Expr) -> Option<(&Expr, &str)> {
+pub(super) fn member(expr: &Expr) -> Option<(&Expr, &str)> {
     match &expr.kind {
         ExprKind::Property { target, name, .. } => Some((&**target, name.as_str())),
         ExprKind::Index { target, index, .. } => match &index.kind {

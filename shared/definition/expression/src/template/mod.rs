@@ -3,6 +3,7 @@
 //! A template that is a single expression keeps the type of its value. Any other template evaluates
 //! to text, in which null is empty.
 
+mod affirmed;
 mod comparisons;
 mod compiled;
 mod condition;
@@ -15,6 +16,7 @@ mod split;
 mod tests;
 mod url;
 
+pub use affirmed::AffirmedTest;
 pub use comparisons::Comparison;
 pub use compiled::{EvaluatedPart, Piece, Template};
 pub use condition::{Condition, ConditionEffect, TargetUse};

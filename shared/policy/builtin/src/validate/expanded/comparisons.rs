@@ -13,26 +13,36 @@ type Mistake = (String, String);
 
 /// Checks the conditions of a step and of its flow.
 pub(super) fn constant_comparisons(api: Option<&Api>, placed: &PlacedStep<'_>) -> Vec<Notice> {
-    let of_flow = placed
-        .flow
-        .iter()
-        .flat_map(|(flow, path)| flow_conditions(flow, path))
-        .filter_map(|(source, path)| check(api, source, path));
-    let mut notices = in_step(api, placed);
-    notices.extend(of_flow);
-    notices
+    conditions(placed)
+        .into_iter()
+        .filter_map(|(source, path)| check(api, source, path))
+        .collect()
+}
+
+/// Lists the conditions of a step and of its flow, each with its path.
+pub(super) fn conditions<'a>(placed: &'a PlacedStep<'_>) -> Vec<(&'a String, String)> {
+    let mut found = own_conditions(placed);
+    if let Some((flow, path)) = &placed.flow {
+        found.extend(flow_conditions(flow, path));
+    }
+    found
 }
 
 /// Checks only the step's own conditions.
 pub(super) fn in_step(api: Option<&Api>, placed: &PlacedStep<'_>) -> Vec<Notice> {
+    own_conditions(placed)
+        .into_iter()
+        .filter_map(|(source, path)| check(api, source, path))
+        .collect()
+}
+
+fn own_conditions<'a>(placed: &'a PlacedStep<'_>) -> Vec<(&'a String, String)> {
     [
         ("condition", &placed.step.condition),
         ("messageCondition", &placed.step.message_condition),
     ]
     .into_iter()
-    .filter_map(|(field, source)| {
-        check(api, source.as_deref()?, format!("{}.{field}", placed.path))
-    })
+    .filter_map(|(field, source)| Some((source.as_ref()?, format!("{}.{field}", placed.path))))
     .collect()
 }
 

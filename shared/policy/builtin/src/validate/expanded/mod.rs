@@ -14,6 +14,7 @@ mod grpc_targets;
 mod llm_plans;
 mod organization;
 mod overrides;
+mod plain_patterns;
 mod record_steps;
 mod renamings;
 mod routes;

@@ -12,6 +12,7 @@ use super::{
     encryption, llm_plans,
     organization::unprotected,
     overrides::unchecked_methods,
+    plain_patterns,
     record_steps::{self, RecordStep},
     renamings, routes,
     rules::{Rules, wrong_group},
@@ -54,6 +55,7 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         checked.own.warn(audience::in_step(placed));
         checked.own.warn(routes::in_step(api, placed));
         checked.own.warn(constant_comparisons(Some(api), placed));
+        checked.own.warn(plain_patterns::check(placed));
         let reference = placed.step.shared_policy_group();
         match reference.and_then(|name| shared.groups.find(name)) {
             Some(group) => checked.shared.add_group(api, &mut rules, placed, group),
@@ -130,6 +132,7 @@ fn warnings(api: Option<&Api>, steps: &[PlacedStep<'_>]) -> Vec<Notice> {
         verdict.add_step(&mut rules, placed);
         verdict.warn(audience::in_step(placed));
         verdict.warn(constant_comparisons(api, placed));
+        verdict.warn(plain_patterns::check(placed));
         verdict.warn(
             api.into_iter()
                 .flat_map(|api| missing_resources(api, placed)),

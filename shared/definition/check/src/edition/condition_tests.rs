@@ -1,0 +1,102 @@
+//! Conditions with which a guard would miss the requests that it is meant for.
+
+use serde_json::{Value, json};
+
+use super::parse_source;
+
+const AGENT: &str = "#request.headers['User-Agent'][0]";
+
+fn guard(condition: &str) -> Value {
+    json!({"policy": "rbac", "configuration": {"roles": ["a"]}, "condition": format!("{{({condition})}}")})
+}
+
+/// Returns the errors of an API with these flows and one plan, or an empty text.
+fn errors(flows: &Value, security: &Value) -> String {
+    let plans = json!([{"name": "p", "security": security}]);
+    let spec = json!({"path": "/a", "target": "http://a.test", "flows": flows, "plans": plans});
+    let manifest = json!({"apiVersion": "tidegate/v2", "kind": "Api", "metadata": {"name": "a"}, "spec": spec});
+    let found = parse_source("a.json", manifest.to_string().as_bytes()).err();
+    let texts: Vec<_> = found.iter().flatten().map(ToString::to_string).collect();
+    texts.join("\n")
+}
+
+/// Returns the errors with the condition on the guard, and with it on the guard's flow.
+fn errors_of_condition(condition: &str, security: &Value) -> [String; 2] {
+    let step = guard(condition);
+    let selectors = json!([{"type": "condition", "condition": step["condition"]}]);
+    let always = json!({"policy": "rbac", "configuration": {"roles": ["a"]}});
+    [
+        json!([{"request": [step]}]),
+        json!([{"selectors": selectors, "request": [always]}]),
+    ]
+    .map(|flows| errors(&flows, security))
+}
+
+#[test]
+fn a_plain_word_under_matches_must_say_whether_it_is_the_whole_value() {
+    for (condition, whole, part) in [
+        ("@ matches 'curl'", "== 'curl'", ".contains('curl')"),
+        (
+            "@.matches('curl') == true",
+            "== 'curl'",
+            ".contains('curl')",
+        ),
+        (
+            "#request.method == 'GET' && @ matches 'curl'",
+            "== 'curl'",
+            ".contains('curl')",
+        ),
+        ("@ matches '(?i)curl'", "'(?i)^(curl)$'", "'(?i).*(curl).*'"),
+        (
+            "@ matches 'curl|wget'",
+            "'^(curl|wget)$'",
+            "'.*(curl|wget).*'",
+        ),
+        (
+            "@ matches '^(curl|wget)'",
+            "'^(curl|wget)$'",
+            "'(curl|wget).*'",
+        ),
+        (
+            "#request.pathInfo matches '^/admin'",
+            "== '/admin'",
+            ".startsWith('/admin')",
+        ),
+        (
+            r"#request.pathInfo matches '\.php$'",
+            r"'^(\.php)$'",
+            r"'.*(\.php)'",
+        ),
+        (
+            "#request.headers['A'] matches 'b'",
+            "[0] == 'b'",
+            "[0].contains('b')",
+        ),
+    ] {
+        for found in errors_of_condition(&condition.replace('@', AGENT), &json!("api-key")) {
+            assert!(
+                found.contains(whole) && found.contains(part),
+                "{condition}: {found}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_pattern_with_one_meaning_or_under_a_negation_is_accepted() {
+    for condition in [
+        "@ matches 'curl.*'",
+        "@ matches '^curl$'",
+        "@ matches '(?i)^(curl|wget)$'",
+        "@ matches '^curl$|^wget$'",
+        r"@ matches 'v\d'",
+        "!(@ matches 'curl')",
+        "@.matches('curl') != true",
+        "#request.method matches 'POST|PUT'",
+    ] {
+        let found = errors_of_condition(&condition.replace('@', AGENT), &json!("api-key"));
+        assert_eq!(found, ["", ""], "{condition}");
+    }
+    let step = json!({"policy": "latency", "condition": format!("{{{AGENT} matches 'curl'}}")});
+    assert_eq!(errors(&json!([{"request": [step]}]), &json!("api-key")), "");
+}

@@ -1,0 +1,94 @@
+//! Finds the tests of a condition that are not negated. If one of them is false by mistake, a step is skipped.
+
+use super::comparisons::{member, parse};
+use crate::syntax::{BinaryOp, Expr, ExprKind, UnaryOp};
+
+/// A test that can only make its condition hold. `!(a != b)` and `a != null` count, and `a != b` and `a == null` do not.
+#[derive(Debug)]
+pub struct AffirmedTest(Expr);
+
+impl AffirmedTest {
+    /// Lists those that `source` combines with logical operators. Returns none unless it is one valid expression.
+    #[must_use]
+    pub fn of_condition(source: &str) -> Vec<Self> {
+        let mut found = Vec::new();
+        if let Some(condition) = parse(source.trim()) {
+            collect(&condition, false, &mut found);
+        }
+        found
+    }
+
+    /// Returns the constant pattern of a test with `matches`, as an operator or as a method.
+    #[must_use]
+    pub fn pattern(&self) -> Option<&str> {
+        match &matches_operands(&self.0)?.1.kind {
+            ExprKind::Text(pattern) => Some(pattern.as_str()),
+            _ => None,
+        }
+    }
+
+    /// Returns the property of `#request` that `matches` is applied to, as in `#request.method` and `#request.headers['A']`.
+    #[must_use]
+    pub fn matched_request_property(&self) -> Option<&str> {
+        let (target, name) = member(matches_operands(&self.0)?.0)?;
+        let (root, property) = member(target).unwrap_or((target, name));
+        is_variable(root, "request").then_some(property)
+    }
+}
+
+fn collect(expr: &Expr, is_negated: bool, found: &mut Vec<AffirmedTest>) {
+    let is_affirmed = match &expr.kind {
+        ExprKind::Binary {
+            op: BinaryOp::And | BinaryOp::Or,
+            left,
+            right,
+        } => {
+            collect(left, is_negated, found);
+            return collect(right, is_negated, found);
+        }
+        ExprKind::Unary {
+            op: UnaryOp::Not,
+            operand,
+        } => return collect(operand, !is_negated, found),
+        ExprKind::Binary {
+            op: op @ (BinaryOp::Equal | BinaryOp::NotEqual),
+            left,
+            right,
+        } => {
+            let asks_for_equality = (*op == BinaryOp::Equal) != is_negated;
+            match (&left.kind, &right.kind) {
+                (_, ExprKind::Bool(wanted)) if matches_operands(left).is_some() => {
+                    return collect(left, asks_for_equality != *wanted, found);
+                }
+                (ExprKind::Null, _) | (_, ExprKind::Null) => !asks_for_equality,
+                _ => asks_for_equality,
+            }
+        }
+        _ => !is_negated,
+    };
+    if is_affirmed {
+        found.push(AffirmedTest(expr.clone()));
+    }
+}
+
+/// Returns the value and the pattern of `value matches pattern` and `value.matches(pattern)`.
+fn matches_operands(expr: &Expr) -> Option<(&Expr, &Expr)> {
+    match &expr.kind {
+        ExprKind::Binary {
+            op: BinaryOp::Matches,
+            left,
+            right,
+        } => Some((&**left, &**right)),
+        ExprKind::Call {
+            target,
+            name,
+            arguments,
+            ..
+        } if name == "matches" => Some((&**target, arguments.first()?)),
+        _ => None,
+    }
+}
+
+fn is_variable(expr: &Expr, name: &str) -> bool {
+    matches!(&expr.kind, ExprKind::Variable(own) if own == name)
+}
