@@ -155,3 +155,15 @@ fn a_guard_in_a_phase_that_skips_it_blocks_unless_it_is_disabled() {
         assert!(verdict(&flow).0.is_empty(), "{flow}");
     }
 }
+
+#[test]
+fn a_guard_that_reads_the_token_of_selection_rules_blocks_an_api_with_a_jwt_plan() {
+    let mut step = guard();
+    step["condition"] = json!("{#context.attributes['jwt'].claims['role'] == 'banned'}");
+    let mut document = changed("/flows", json!([{"request": [step]}]));
+    let settings = json!({"issuer": "https://id.test", "audiences": ["a"]});
+    document["plans"][0]["security"] = json!({"type": "jwt", "configuration": settings});
+    let blockers = undeployable(&document, &check(&document, &[]).api.unwrap());
+    let paths: Vec<_> = blockers.into_iter().map(|blocker| blocker.path).collect();
+    assert_eq!(paths, ["flows[0].request[0].condition"]);
+}

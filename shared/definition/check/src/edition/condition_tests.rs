@@ -100,3 +100,79 @@ fn a_pattern_with_one_meaning_or_under_a_negation_is_accepted() {
     let step = json!({"policy": "latency", "condition": format!("{{{AGENT} matches 'curl'}}")});
     assert_eq!(errors(&json!([{"request": [step]}]), &json!("api-key")), "");
 }
+
+const BANNED: &str = "#context.attributes['jwt.claims']['role'] == 'banned'";
+
+fn jwt(extracts_claims: bool) -> Value {
+    let settings =
+        json!({"issuer": "https://id.test", "audiences": ["a"], "extractClaims": extracts_claims});
+    json!({"type": "jwt", "configuration": settings})
+}
+
+#[test]
+fn a_guard_cannot_depend_on_a_token_that_nothing_reads() {
+    let key = json!("api-key");
+    for (condition, security, spelling) in [
+        (BANNED, &key, "`jwt` plan or step"),
+        (BANNED, &jwt(false), "`extractClaims: true`"),
+        (
+            "#context.attributes.get('jwt.claims')?.get('ok') == false",
+            &key,
+            "`jwt` plan or step",
+        ),
+        (
+            "#context.attributes['gravitee.attribute.jwt.token'] != null",
+            &key,
+            "`jwt` plan or step",
+        ),
+        (
+            "({'a', 'b'}.contains(#context.attributes['oauth.client_id']))",
+            &key,
+            "`oauth2` plan or step",
+        ),
+        (
+            "#jsonPath(#context.attributes['oauth.payload'], '$.a') == 'b'",
+            &jwt(true),
+            "`extractPayload: true`",
+        ),
+        (
+            "#context.attributes['jwt'].claims['role'] == 'banned'",
+            &jwt(true),
+            "['jwt.claims']",
+        ),
+    ] {
+        for found in errors_of_condition(condition, security) {
+            assert!(found.contains(spelling), "{condition}: {found}");
+        }
+    }
+}
+
+#[test]
+fn a_guard_can_depend_on_a_token_that_may_be_there() {
+    let key = json!("api-key");
+    for (condition, security) in [
+        (BANNED, &jwt(true)),
+        ("#context.attributes['jwt.claims']['role'] != 'admin'", &key),
+        ("#context.attributes['jwt.claims'] == null", &key),
+        (
+            "(#context.attributes['jwt.claims']['role'] ?: '') == 'banned'",
+            &key,
+        ),
+    ] {
+        assert_eq!(
+            errors_of_condition(condition, security),
+            ["", ""],
+            "{condition}"
+        );
+    }
+    let attributes = json!([{"name": "jwt.claims", "value": "{#request.headers}"}]);
+    for first in [
+        json!({"policy": "jwt", "configuration": jwt(true)["configuration"]}),
+        json!({"policy": "policy-assign-attributes", "configuration": {"attributes": attributes}}),
+    ] {
+        assert_eq!(
+            errors(&json!([{"request": [first, guard(BANNED)]}]), &key),
+            ""
+        );
+    }
+}

@@ -34,6 +34,14 @@ impl AffirmedTest {
         let (root, property) = member(target).unwrap_or((target, name));
         is_variable(root, "request").then_some(property)
     }
+
+    /// Lists the entries of `#context.attributes` that it reads by a constant name, and without a default.
+    #[must_use]
+    pub fn attributes(&self) -> Vec<&str> {
+        let mut names = Vec::new();
+        collect_attributes(&self.0, &mut names);
+        names
+    }
 }
 
 fn collect(expr: &Expr, is_negated: bool, found: &mut Vec<AffirmedTest>) {
@@ -87,6 +95,52 @@ fn matches_operands(expr: &Expr) -> Option<(&Expr, &Expr)> {
         } if name == "matches" => Some((&**target, arguments.first()?)),
         _ => None,
     }
+}
+
+fn collect_attributes<'a>(expr: &'a Expr, names: &mut Vec<&'a str>) {
+    names.extend(attribute(expr));
+    match &expr.kind {
+        ExprKind::Property { target, .. }
+        | ExprKind::Index { target, .. }
+        | ExprKind::Select { target, .. }
+        | ExprKind::Project { target, .. } => collect_attributes(target, names),
+        ExprKind::Binary { left, right, .. } => {
+            collect_attributes(left, names);
+            collect_attributes(right, names);
+        }
+        ExprKind::Call {
+            target, arguments, ..
+        } => {
+            collect_attributes(target, names);
+            for argument in arguments {
+                collect_attributes(argument, names);
+            }
+        }
+        ExprKind::Function { arguments, .. } => {
+            for argument in arguments {
+                collect_attributes(argument, names);
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Returns the name in `#context.attributes['name']` and its other spellings.
+fn attribute(expr: &Expr) -> Option<&str> {
+    let (map, key) = match &expr.kind {
+        ExprKind::Call {
+            target,
+            name,
+            arguments,
+            ..
+        } if name == "get" || name == "containsKey" => match &arguments.first()?.kind {
+            ExprKind::Text(key) => (&**target, key.as_str()),
+            _ => return None,
+        },
+        _ => member(expr)?,
+    };
+    let (root, property) = member(map)?;
+    (property == "attributes" && is_variable(root, "context")).then_some(key)
 }
 
 fn is_variable(expr: &Expr, name: &str) -> bool {

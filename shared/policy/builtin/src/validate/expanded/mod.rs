@@ -22,6 +22,7 @@ mod rules;
 mod steps;
 #[cfg(test)]
 mod tests;
+mod token_attributes;
 mod tool_calls;
 mod unnamed_callers;
 mod verdict;

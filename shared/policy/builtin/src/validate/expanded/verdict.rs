@@ -17,7 +17,7 @@ use super::{
     renamings, routes,
     rules::{Rules, wrong_group},
     steps::{self, Owner, PlacedStep, SharedFlows},
-    unnamed_callers,
+    token_attributes, unnamed_callers,
 };
 use crate::{
     configuration::normalized,
@@ -74,6 +74,7 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         .retain(|found| !checked.own.undeployable.contains(found));
     checked.own.warn(audience::in_selection_rules(api));
     checked.own.warn(constant_selections(api));
+    checked.own.warn(token_attributes::check(api, &steps));
     checked.own.warn(unchecked_methods(&[], &steps, &NoGroups));
     checked.own.warn(llm_plans::check(api, &NoGroups));
     checked.shared.warn(llm_plans::check(api, shared.groups));
