@@ -88,6 +88,9 @@ object! {
 /// Another name of the type `native`.
 pub const KAFKA_TYPE: &str = "kafka";
 
+/// Another name of the plan security `key-less`.
+pub const KEYLESS_TYPE: &str = "keyless";
+
 /// The object form of an API's `target`.
 pub const TARGET: Shape = short_target::SHAPE;
 

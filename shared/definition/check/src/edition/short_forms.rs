@@ -7,6 +7,7 @@ use tidegate_model::{
     lenient::Lenient as _,
     lenient_structs, limits,
     schema::{ApiType, is_blank, is_default, is_one_of},
+    short_forms::KEYLESS_TYPE,
 };
 use tidegate_policies::limits::short_form::{QUOTA, RATE_LIMIT};
 
@@ -190,7 +191,7 @@ impl Expansion {
             );
         }
         if let Some(kind) = plan.pointer_mut("/security/type")
-            && is_one_of(kind, &["keyless"])
+            && is_one_of(kind, &[KEYLESS_TYPE])
         {
             *kind = SecurityKind::KeyLess.as_str().into();
         }

@@ -5,7 +5,9 @@ use tidegate_model::{
     Edition,
     field_docs::documented_fields,
     schema::{Field, Object, Shape},
-    short_forms::{KAFKA_TYPE, accepts_type_alone, accepts_urls_alone, is_inferred, stays_open},
+    short_forms::{
+        KAFKA_TYPE, KEYLESS_TYPE, accepts_type_alone, accepts_urls_alone, is_inferred, stays_open,
+    },
 };
 use tidegate_policies::plugin_schemas;
 
@@ -84,7 +86,9 @@ impl Definitions {
                 }
                 match object.fields.iter().find(|field| field.name == "type") {
                     Some(field) if self.is_v2() && accepts_type_alone(object.name) => {
-                        json!({"anyOf": [self.shape(field.shape), reference]})
+                        let alone =
+                            v2_type(object, field).unwrap_or_else(|| self.shape(field.shape));
+                        json!({"anyOf": [alone, reference]})
                     }
                     _ if accepts_urls_alone(object.name) => {
                         json!({"anyOf": [{"type": ["string", "array"], "items": {"type": "string"}}, reference]})
@@ -118,8 +122,8 @@ impl Definitions {
         let mut properties = Map::new();
         for (field, description) in fields {
             let mut schema = self.field(&field, &description);
-            if self.is_v2() && (object.name, field.name) == ("api", "type") {
-                schema = choice(&[field.shape.choices(), vec![KAFKA_TYPE]].concat());
+            if let Some(types) = v2_type(object, &field).filter(|_| self.is_v2()) {
+                schema = types;
                 schema["description"] = description.into();
             }
             let has_tag_match = || object.fields.iter().any(|other| other.name == "tagMatch");
@@ -192,6 +196,16 @@ fn sharding_tags(list: &Value) -> Value {
     let mut schema = list.as_object().cloned().unwrap_or_default();
     schema.extend(object.map(|(keyword, value)| (keyword.to_owned(), value)));
     schema.into()
+}
+
+/// Returns the schema of a `type` that has one more name in `tidegate/v2`.
+fn v2_type(object: &Object, field: &Field) -> Option<Value> {
+    let added = match (object.name, field.name) {
+        ("api", "type") => KAFKA_TYPE,
+        ("plan_security", "type") => KEYLESS_TYPE,
+        _ => return None,
+    };
+    Some(choice(&[field.shape.choices(), vec![added]].concat()))
 }
 
 fn choice(names: &[&str]) -> Value {

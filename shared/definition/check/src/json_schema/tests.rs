@@ -165,3 +165,23 @@ fn the_spec_of_one_kind_validates_by_itself() {
     assert!(validator.is_valid(&json!({"type": "proxy"})));
     assert!(!validator.is_valid(&json!({"type": "proxy", "listners": []})));
 }
+
+#[test]
+fn only_v2_has_the_security_keyless() {
+    let validator = jsonschema::validator_for(&json_schema(manifests::all())).unwrap();
+    for security in [json!("keyless"), json!({"type": "keyless"})] {
+        let plans = json!([{"name": "P", "security": security}]);
+        let valid = manifest(
+            "v2",
+            "Api",
+            &json!({"path": "/a", "target": "http://a.test", "plans": plans}),
+        );
+        parse_source("a.json", valid.to_string().as_bytes()).unwrap();
+        validator.validate(&valid).unwrap();
+        assert!(!validator.is_valid(&manifest(
+            "v1",
+            "Api",
+            &json!({"type": "proxy", "plans": plans})
+        )));
+    }
+}
