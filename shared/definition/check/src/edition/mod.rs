@@ -26,6 +26,8 @@ mod safe_defaults;
 mod safe_defaults_tests;
 mod shadowed_guards;
 mod short_forms;
+#[cfg(test)]
+mod spelling_tests;
 mod strictness;
 mod tags;
 mod target;

@@ -176,6 +176,22 @@ fn short_form(node: Node, name: &str) -> Option<Node> {
     Some(Node::Declared(field.shape))
 }
 
+/// Returns how an object spells a setting that its author has taken from another product, or from a flow.
+fn own_spelling(node: Node, name: &str) -> Option<String> {
+    let is_plan = matches!(node, Node::Declared(Shape::Object(object) | Shape::Open(object)) if object.name == "plan");
+    let spelling = match (node, name) {
+        (Node::Plugin { schema, .. }, _) => Keywords::of(schema).instead[name].as_str()?,
+        (_, "method" | "methods") if is_plan => {
+            "a rule such as `selectionRule: \"{#request.method == 'GET'}\"`"
+        }
+        (_, "headers" | "condition" | "selectors") if is_plan => {
+            "`paths`, or a rule such as `selectionRule: \"{#request.headers['X-Tier'][0] == 'gold'}\"`"
+        }
+        _ => return None,
+    };
+    Some(spelling.to_owned())
+}
+
 /// The field's value is never shown: nothing marks it if it is a secret.
 fn unknown_field(
     name: &str,
@@ -184,6 +200,9 @@ fn unknown_field(
     parent: Option<Node>,
     path: &str,
 ) -> Violation {
+    if let Some(expected) = own_spelling(node, name) {
+        return Violation::new(path, "an unknown field", expected);
+    }
     let mut known = field_names(node);
     known.retain(|own| *own != name);
     let has_it =

@@ -4,6 +4,7 @@ use crate::{
     api::{Flow, FlowExecution, FlowMode, SHARED_POLICY_GROUP},
     limits,
     read::JsonCursor,
+    validate::instead_of_second_selector,
 };
 
 /// The ID of the only organisation.
@@ -70,7 +71,7 @@ fn check(flow: &JsonCursor<'_>) {
             kind.fail("http or condition");
         }
         if seen.contains(&text) {
-            kind.fail("at most one selector of each type");
+            kind.fail(instead_of_second_selector(&text));
         }
         seen.push(text);
     }

@@ -28,7 +28,7 @@ fn check_selectors(kind: ApiKind, flow: &Flow, path: &str, collector: &Violation
     for (index, selector) in flow.selectors.iter().enumerate() {
         let path = format!("{path}.selectors[{index}]");
         if !seen.insert(selector.kind()) {
-            let expected = "at most one selector of each type";
+            let expected = instead_of_second_selector(selector.kind());
             collector.report_text(format!("{path}.type"), selector.kind(), expected);
         }
         let is_allowed = match selector {
@@ -148,4 +148,16 @@ fn is_ambiguous(a: &Pattern<'_>, b: &Pattern<'_>) -> bool {
         }
     }
     differs
+}
+
+/// Returns what is expected instead of a flow's second selector of this type.
+pub(crate) fn instead_of_second_selector(kind: &str) -> String {
+    let spelling = match kind {
+        "http" => ": one flow for each path, with its `methods` and `headers` in the same selector",
+        "condition" => ": one condition that joins the tests with `&&` or `||`",
+        "channel" => ": one flow for each channel",
+        "mcp" => ": one selector that lists all `methods`",
+        _ => "",
+    };
+    format!("at most one selector of each type{spelling}")
 }

@@ -25,6 +25,7 @@ pub(crate) use analytics::is_valid_sampling;
 pub(crate) use api::describe_unserved;
 pub use api::{Checked, check_api, deployable, validate_api};
 pub use claims::{ListenerClaim, is_preferred_host, listener_claims, without_port};
+pub(crate) use flows::instead_of_second_selector;
 pub(crate) use messages::check_header;
 pub use operator_templates::{find_strings, is_template, is_within, operator_templates};
 pub use security_settings::unknown_security_setting;

@@ -31,6 +31,13 @@ use crate::{
         {"resolverParameter": "Key, or URL of the key set"},
     ],
 }))]
+#[schemars(extend("x-instead" = {
+    "secret": "`resolverParameter`, with `signature: HMAC_HS256` or another HMAC",
+    "key": "`resolverParameter`, with the key's `signature`",
+    "publicKey": "`resolverParameter`, with the key's `signature`",
+    "jwksUrl": "`resolverParameter`, with `publicKeyResolver: JWKS_URL`",
+    "jwksUri": "`resolverParameter`, with `publicKeyResolver: JWKS_URL`",
+}))]
 pub struct JwtConfig {
     /// The `iss` that a token must have, with expressions. Without `resolverParameter`, the keys are found by OpenID Connect
     /// discovery. It needs `audiences` or `anyAudience`.

@@ -1,0 +1,62 @@
+//! Errors that must name the spelling which works.
+
+use super::{
+    parse_source,
+    tests::{PROXY, manifest},
+};
+
+#[track_caller]
+fn assert_names(kind: &str, spec: &str, spelling: &str) {
+    let found = parse_source("a.yaml", manifest(kind, spec).as_bytes()).unwrap_err();
+    assert!(
+        found.iter().any(|error| error.expected.contains(spelling)),
+        "{spec}: {found:#?}"
+    );
+}
+
+#[test]
+fn a_second_selector_of_a_type_names_what_to_write() {
+    for (selectors, spelling) in [
+        ("{path: /b}, {path: /c}", "one flow for each path"),
+        (
+            "{path: /b}, {methods: [GET]}",
+            "`methods` and `headers` in the same selector",
+        ),
+        ("{condition: '{(true)}'}, {condition: '{(false)}'}", "`&&`"),
+    ] {
+        let flows = format!("flows: [{{selectors: [{selectors}]}}]");
+        assert_names("Api", &format!("{PROXY}, {flows}"), spelling);
+        assert_names("Organization", &flows, spelling);
+    }
+}
+
+#[test]
+fn a_selector_in_a_plan_names_the_selection_rule() {
+    for field in [
+        "methods: [GET]",
+        "method: GET",
+        "headers: {a: b}",
+        "condition: a",
+        "selectors: []",
+    ] {
+        let spec = format!("{PROXY}, plans: [{{name: p, security: api-key, {field}}}]");
+        assert_names("Api", &spec, "`selectionRule: ");
+    }
+}
+
+#[test]
+fn the_key_of_a_jwt_under_another_name_names_its_field() {
+    for field in ["secret", "key", "publicKey", "jwksUrl", "jwksUri"] {
+        let configuration = format!("configuration: {{{field}: a, anyAudience: true}}");
+        for part in [
+            format!("plans: [{{name: p, security: {{type: jwt, {configuration}}}}}]"),
+            format!("request: [{{policy: jwt, {configuration}}}]"),
+        ] {
+            assert_names(
+                "Api",
+                &format!("{PROXY}, {part}"),
+                "`resolverParameter`, with",
+            );
+        }
+    }
+}
