@@ -14,7 +14,7 @@ use tidegate_edge_transport::{
     grpc::{Code, GrpcProtocol},
     message,
 };
-use tidegate_expression::{CompileError, Template};
+use tidegate_expression::{CompileError, Escaping, Template};
 use tidegate_model::api::ResponseTemplates;
 use tidegate_policy::{ErrorInfo, Exchange, Failure, Headers, Services};
 
@@ -81,6 +81,8 @@ struct ErrorTemplate {
     status: Option<StatusCode>,
     headers: Vec<(HeaderName, HeaderValue)>,
     body: Option<Template>,
+    /// `Detected` if the client chooses the media type.
+    escaping: Escaping,
 }
 
 /// An invalid response template.
@@ -113,7 +115,7 @@ impl ErrorTemplates {
         for (key, by_type) in templates {
             let mut entries = BTreeMap::new();
             for (media_type, template) in by_type {
-                let entry = ErrorTemplate::compile(template)
+                let entry = ErrorTemplate::compile(template, media_type)
                     .map_err(|error| (format!("responseTemplates.{key}.{media_type}"), error))?;
                 entries.insert(media_type.clone(), entry);
             }
@@ -156,7 +158,10 @@ impl ErrorTemplates {
 }
 
 impl ErrorTemplate {
-    fn compile(template: &tidegate_model::api::ResponseTemplate) -> Result<Self, TemplateError> {
+    fn compile(
+        template: &tidegate_model::api::ResponseTemplate,
+        media_type: &str,
+    ) -> Result<Self, TemplateError> {
         let status = template.status.map(StatusCode::from_u16).transpose();
         let headers = template.headers.iter().map(|(name, value)| {
             Some((
@@ -165,13 +170,31 @@ impl ErrorTemplate {
             ))
         });
         let body = template.body.as_deref().map(Template::compile).transpose();
+        let mut own_headers = template.headers.iter();
+        let own_type =
+            own_headers.rfind(|(name, _)| name.eq_ignore_ascii_case(CONTENT_TYPE.as_str()));
+        let escaping = match own_type.map_or(media_type, |(_, value)| value.as_str()) {
+            _ if !template.escape_values => Escaping::None,
+            range if range.contains('*') => Escaping::Detected,
+            stated => Escaping::of_media_type(stated),
+        };
         Ok(Self {
+            escaping,
             status: status.map_err(|_invalid| TemplateError::Status)?,
             headers: headers
                 .collect::<Option<_>>()
                 .ok_or(TemplateError::Header)?,
             body: body.map_err(TemplateError::Body)?,
         })
+    }
+
+    /// Returns the escaping for a client that has asked for `media_type`. A browser reads any body that is sent as HTML as markup.
+    fn escaping_for(&self, media_type: &HeaderValue) -> Escaping {
+        let accepted = Escaping::of_media_type(media_type.to_str().unwrap_or_default());
+        match (self.escaping, accepted) {
+            (Escaping::Detected, Escaping::Xml) => Escaping::Xml,
+            (own, _) => own,
+        }
     }
 }
 
@@ -214,10 +237,12 @@ async fn render_template(
         None => None,
         Some(body) => {
             let effort = exchange.effort(body.needs());
-            let evaluating = exchange.run_or_offload(services, effort, body, |body, exchange| {
-                let text = body.evaluate_text(exchange).ok().flatten();
-                text.map(Cow::into_owned)
-            });
+            let escaping = template.escaping_for(&media_type);
+            let evaluating =
+                exchange.run_or_offload(services, effort, body, move |body, exchange| {
+                    let text = body.evaluate_document(exchange, escaping).ok().flatten();
+                    text.map(Cow::into_owned)
+                });
             evaluating.await.ok().flatten()
         }
     };

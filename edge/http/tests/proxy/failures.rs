@@ -261,3 +261,33 @@ fn a_failing_step_is_rendered_by_the_apis_template() {
     );
     assert_eq!(upstream.served(), 0);
 }
+
+#[test]
+fn a_template_escapes_values_for_the_body_that_the_client_gets() {
+    const ESCAPED_JSON: &str = r#"["<\""]"#;
+    const ESCAPED_HTML: &str = "Hello &lt;&quot;";
+    let as_json = json!({"Content-Type": "application/problem+json"});
+    for (media_type, headers, body, accept, expected) in [
+        (
+            "application/json",
+            json!({}),
+            r#"["V"]"#,
+            "application/json",
+            ESCAPED_JSON,
+        ),
+        ("text/html", json!({}), "Hello V", "text/html", ESCAPED_HTML),
+        ("*/*", as_json, r#"["V"]"#, "text/html", ESCAPED_JSON),
+        ("*/*", json!({}), r#"["V"]"#, "text/plain", ESCAPED_JSON),
+        ("*/*", json!({}), "Hello V", "text/html", ESCAPED_HTML),
+        ("*/*", json!({}), "Hello V", "application/json", "Hello <\""),
+    ] {
+        let mut definition = api("api", "/", &["http://127.0.0.1:1"]);
+        definition["plans"] = json!([key_plan("gold")]);
+        let body = body.replace('V', "{#request.headers['X-User'][0]}");
+        let template = json!({"headers": headers, "body": body, "escapeValues": true});
+        definition["responseTemplates"] = json!({"401": {media_type: template}});
+        let edge = Edge::serving(vec![definition]);
+        let response = get(edge.address, "/", &[("accept", accept), ("x-user", "<\"")]);
+        assert_eq!(response.body, expected, "{media_type} {accept}");
+    }
+}

@@ -33,7 +33,8 @@ pub use requirements::{EvalCost, Requirements};
 pub use scope::{Key, Lookup, MissingValues, ParsedBody, SECRETS, Scope, Segment, TimeAndRandom};
 pub use template::{AffirmedTest, Comparison};
 pub use template::{
-    Condition, ConditionEffect, EntryReads, Escaping, EvaluatedPart, Piece, TargetUse, Template,
+    Condition, ConditionEffect, EntryReads, Escaper, Escaping, EvaluatedPart, Piece, TargetUse,
+    Template,
 };
 pub use tidegate_xpath::TreeCache;
 pub use value::{Object, Text, Value, ValueMap, parse_document, parse_json, parse_xml};

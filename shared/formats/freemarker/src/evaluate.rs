@@ -3,7 +3,7 @@
 use std::{cmp::Ordering, collections::HashMap, sync::Arc};
 
 use tidegate_expression::{
-    Key, Lookup, Scope, Segment, Text, Value, ValueMap,
+    Escaping, Key, Lookup, Scope, Segment, Text, Value, ValueMap,
     limits::{ITEMS_MAX, TEXT_BYTES_MAX},
 };
 
@@ -11,6 +11,7 @@ use crate::{
     RenderError,
     date::{Date, DateKind},
     equality::{equal, order},
+    escaping::Document,
     formats::Formats,
     number::{Operator, arithmetic, decimal, integer},
     objects::{Special, downcast, items, object, scalar},
@@ -31,6 +32,7 @@ pub(crate) struct Evaluator<'s> {
     /// The values of the enclosing lists that have `<#items>`.
     pub(crate) listed: Vec<Value>,
     pub(crate) formats: Formats,
+    pub(crate) document: Document,
     /// Depths of nested values by address. Each value is retained so that its address is not
     /// reused.
     depths: HashMap<usize, (usize, Value)>,
@@ -45,7 +47,7 @@ pub(crate) struct Loop {
 }
 
 impl<'s> Evaluator<'s> {
-    pub(crate) fn new(scope: &'s dyn Scope, steps: u32) -> Self {
+    pub(crate) fn new(scope: &'s dyn Scope, steps: u32, escaping: Escaping) -> Self {
         Self {
             scope,
             steps,
@@ -53,6 +55,7 @@ impl<'s> Evaluator<'s> {
             loops: Vec::new(),
             listed: Vec::new(),
             formats: Formats::default(),
+            document: Document::new(escaping),
             depths: HashMap::new(),
         }
     }

@@ -14,6 +14,7 @@ mod builtins;
 mod date;
 mod equality;
 mod error;
+mod escaping;
 mod evaluate;
 mod expression;
 mod formats;

@@ -1,6 +1,6 @@
 //! Renders nodes to text.
 
-use tidegate_expression::{Scope, Text, Value, limits::TEXT_BYTES_MAX};
+use tidegate_expression::{Escaping, Scope, Text, Value, limits::TEXT_BYTES_MAX};
 
 use crate::{
     RenderError,
@@ -19,9 +19,14 @@ enum Flow {
     Continue,
 }
 
-pub(crate) fn render(nodes: &[Node], scope: &dyn Scope, steps: u32) -> Result<String, RenderError> {
+pub(crate) fn render(
+    nodes: &[Node],
+    scope: &dyn Scope,
+    steps: u32,
+    escaping: Escaping,
+) -> Result<String, RenderError> {
     let mut out = String::new();
-    block(nodes, &mut Evaluator::new(scope, steps), &mut out)?;
+    block(nodes, &mut Evaluator::new(scope, steps, escaping), &mut out)?;
     Ok(out)
 }
 
@@ -33,10 +38,15 @@ fn block(
     for node in nodes {
         evaluator.step(0)?;
         let flow = match node {
-            Node::Text(text) => print(text, evaluator, out)?,
+            Node::Text(text) => {
+                evaluator.document.escaper.advance(text);
+                print(text, evaluator, out)?
+            }
             Node::Print(expression) => {
                 let value = evaluator.value(expression)?;
-                print(&evaluator.formats.print(&value)?, evaluator, out)?
+                let text = evaluator.formats.print(&value)?;
+                let escaped = evaluator.document.escape(expression, &text);
+                print(&escaped, evaluator, out)?
             }
             Node::If(branches) => condition(branches, evaluator, out)?,
             Node::List(list) => {
@@ -67,15 +77,11 @@ fn block(
             Node::Continue => Flow::Continue,
             Node::Assign(name, expression) => {
                 let value = evaluator.value(expression)?;
+                evaluator.document.assign(name, expression);
                 evaluator.assign(name, value);
                 Flow::Next
             }
-            Node::Capture(name, body) => {
-                let mut text = String::new();
-                let flow = block(body, evaluator, &mut text)?;
-                evaluator.assign(name, Value::from(text));
-                flow
-            }
+            Node::Capture(name, body) => capture(name, body, evaluator)?,
             Node::Separator(body) => match evaluator.loops.last() {
                 Some(state) if state.has_next => block(body, evaluator, out)?,
                 _ => Flow::Next,
@@ -96,6 +102,17 @@ fn print(text: &str, evaluator: &mut Evaluator<'_>, out: &mut String) -> Result<
     evaluator.step(text.len())?;
     out.push_str(text);
     Ok(Flow::Next)
+}
+
+/// Assigns the output of a body to a variable.
+fn capture(name: &Text, body: &[Node], evaluator: &mut Evaluator<'_>) -> Result<Flow, RenderError> {
+    let outer = evaluator.document.start_capture();
+    let mut text = String::new();
+    let flow = block(body, evaluator, &mut text)?;
+    let text = Text::from(text);
+    evaluator.document.end_capture(outer, name, &text);
+    evaluator.assign(name, Value::Text(text));
+    Ok(flow)
 }
 
 fn condition(
@@ -149,9 +166,11 @@ fn attempt(
     out: &mut String,
 ) -> Result<Flow, RenderError> {
     let length = out.len();
+    let escaper = evaluator.document.escaper;
     match block(body, evaluator, out) {
         Err(error) if error != RenderError::Limit => {
             out.truncate(length);
+            evaluator.document.escaper = escaper;
             block(recovery, evaluator, out)
         }
         result => result,

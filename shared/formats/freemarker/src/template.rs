@@ -1,9 +1,10 @@
 //! The compiled template, the entry point of the crate.
 
-use tidegate_expression::{Requirements, Scope};
+use tidegate_expression::{Escaping, Requirements, Scope};
 
 use crate::{
     error::{RenderError, SyntaxError},
+    escaping::joined_markup,
     limits::STEPS_MAX,
     needs::needs_of,
     parser, render, tree,
@@ -43,6 +44,21 @@ impl Template {
         first
     }
 
+    /// Returns the first string with `"` or `<` that an expression joins with another value. [`Template::render_document`]
+    /// sees only the result, so it cannot escape that value alone.
+    #[must_use]
+    pub fn joined_markup(source: &str) -> Option<String> {
+        let mut first = None;
+        tree::each_expression(&parser::parse(source).ok()?, &mut |expression| {
+            expression.each(&mut |part| {
+                if let Some(text) = joined_markup(part) {
+                    first.get_or_insert_with(|| text.as_str().to_owned());
+                }
+            });
+        });
+        first
+    }
+
     /// Returns the bodies that the template reads.
     #[must_use]
     pub fn needs(&self) -> Requirements {
@@ -62,6 +78,19 @@ impl Template {
     /// # Errors
     /// As [`Template::render`].
     pub fn render_within(&self, scope: &dyn Scope, steps: u32) -> Result<String, RenderError> {
-        render::render(&self.nodes, scope, steps)
+        render::render(&self.nodes, scope, steps, Escaping::None)
+    }
+
+    /// Renders a document, in which no printed value can change the structure that the template's text gives it. A value
+    /// that the template has escaped, as with `?json_string` or `?xml`, is not escaped again.
+    ///
+    /// # Errors
+    /// As [`Template::render`].
+    pub fn render_document(
+        &self,
+        scope: &dyn Scope,
+        escaping: Escaping,
+    ) -> Result<String, RenderError> {
+        render::render(&self.nodes, scope, STEPS_MAX, escaping)
     }
 }

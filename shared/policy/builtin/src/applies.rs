@@ -4,6 +4,7 @@
 //!
 //! - `{"with": "PATH", "values": […]}` or `{"unless": "PATH", "values": […]}`, where `values` can be left out;
 //! - `{"with": "NAME", "expression": true}`, for a field that needs an expression in the text beside it;
+//! - `{"with": "NAME", "containing": "TEXT"}`, for a field that needs `TEXT` there;
 //! - `{"never": true}`.
 //!
 //! Its default is not reported. That is `false`, unless the mark or the schema has a `default`.
@@ -28,6 +29,7 @@ lenient_structs! {
         values: Items<'a, Option<&'a str>> = "values",
         default: &'a Value = "default",
         expression: Option<bool> = "expression",
+        containing: Option<&'a str> = "containing",
     }
 }
 
@@ -44,14 +46,16 @@ pub fn has_effect(field: &Value, setting: &Setting<'_>) -> bool {
     let Some(mark) = field.get(KEYWORD).map(Mark::of) else {
         return true;
     };
+    let sibling = setting.parent.zip(mark.with);
+    let text = sibling.and_then(|(parent, name)| parent.value.get(name)?.as_str());
+    let text = text.unwrap_or_default();
     condition(mark, &values(mark)).holds(setting)
-        && (mark.expression != Some(true) || has_expression(setting, mark.with))
+        && (mark.expression != Some(true) || has_expression(text))
+        && mark.containing.is_none_or(|part| text.contains(part))
 }
 
-fn has_expression(setting: &Setting<'_>, sibling: Option<&str>) -> bool {
-    let sibling = setting.parent.zip(sibling);
-    let text = sibling.and_then(|(parent, name)| parent.value.get(name)?.as_str());
-    text.is_some_and(|text| Template::compile(text).is_ok_and(|template| !template.is_literal()))
+fn has_expression(text: &str) -> bool {
+    Template::compile(text).is_ok_and(|template| !template.is_literal())
 }
 
 /// Returns the notice for a setting with the schema `field`, if it is set and does not apply.

@@ -229,6 +229,11 @@ impl Walk {
                     }
                 }
             }
+            Node::Declared(Shape::Map(item)) => {
+                for (name, value) in at.value.as_object().into_iter().flatten() {
+                    self.enter(&at.child(name, value), Node::Declared(*item));
+                }
+            }
             Node::Declared(_) => {}
             Node::Plugin { root, schema } => {
                 for (name, field) in Keywords::of(schema).properties.into_iter().flatten() {

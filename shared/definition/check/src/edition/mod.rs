@@ -10,6 +10,8 @@ mod conversion;
 mod cors;
 mod counters;
 mod defaults;
+#[cfg(test)]
+mod escaping_tests;
 mod expansion;
 mod file;
 mod flows;

@@ -20,5 +20,5 @@ pub use affirmed::AffirmedTest;
 pub use comparisons::Comparison;
 pub use compiled::{EvaluatedPart, Piece, Template};
 pub use condition::{Condition, ConditionEffect, TargetUse};
-pub use document::Escaping;
+pub use document::{Escaper, Escaping};
 pub use entries::EntryReads;

@@ -98,6 +98,8 @@ pub struct ResponseTemplate {
     pub headers: BTreeMap<String, String>,
     /// The body; may hold expressions.
     pub body: Option<String>,
+    /// Whether the values of expressions in the body are escaped.
+    pub escape_values: bool,
     /// Whether the error key reaches the log.
     pub propagate_error_key_to_logs: bool,
 }
@@ -203,6 +205,7 @@ impl ResponseTemplate {
             status: status.and_then(|status| u16::try_from(status).ok()),
             headers: headers.into_iter().filter_map(header).collect(),
             body: at.text(&response_template::body, limits::LONG_TEXT),
+            escape_values: at.is_set(response_template::escapeValues),
             propagate_error_key_to_logs: at.is_set(response_template::propagateErrorKeyToLogs),
         })
     }

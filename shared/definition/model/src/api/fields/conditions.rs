@@ -36,6 +36,17 @@ pub(super) const CHECKS_CREDENTIALS: Applies<'_> = If(&Condition {
     holds: |at| at.api_type() != Some(Tcp) || at.value == "key-less",
 });
 
+pub(super) const HAS_EXPRESSION_IN_BODY: Applies<'_> = If(&Condition {
+    code: NoticeCode::NoEffect,
+    text: "to a `body` with an expression",
+    remedy: "Remove it.",
+    holds: |at| {
+        let body = at.sibling("body").as_str().unwrap_or_default();
+        let mut after_braces = body.split('{').skip(1).map(str::trim_start);
+        after_braces.any(|rest| rest.starts_with(['#', '(']) || rest.starts_with("T("))
+    },
+});
+
 pub(super) const CALLS_ENDPOINTS: Applies<'_> = If(&Condition {
     code: NoticeCode::NoEffect,
     text: "with a listener other than `route`, because a route has its own backends",

@@ -2,8 +2,8 @@
 
 use super::{
     conditions::{
-        CALLS_ENDPOINTS, CHECKS_CREDENTIALS, IN_HTTP_PROXIES, IN_MESSAGE_APIS, LOGS_SOMETHING,
-        NOT_IN_TCP, OVER_HTTP, REPEATS_WRITES,
+        CALLS_ENDPOINTS, CHECKS_CREDENTIALS, HAS_EXPRESSION_IN_BODY, IN_HTTP_PROXIES,
+        IN_MESSAGE_APIS, LOGS_SOMETHING, NOT_IN_TCP, OVER_HTTP, REPEATS_WRITES,
     },
     flow, group, listener, property_service,
     step_conditions::READS_CLIENT_VALUES,
@@ -214,6 +214,8 @@ object! {
         headers: Map(&Scalar),
         /// The body. Its expressions can read `#error` and `#parameters`.
         body: Text,
+        /// Whether the values of expressions in `body` are escaped for JSON, XML, HTML or a form.
+        escapeValues: flag(false).in_v2(DefaultValue::Flag(true)).v2_when(&[HAS_EXPRESSION_IN_BODY]).since(9),
         /// A setting of Gravitee, which has no effect: the log always has the error key.
         propagateErrorKeyToLogs: flag(false),
     }

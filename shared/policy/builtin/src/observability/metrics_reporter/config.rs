@@ -27,6 +27,12 @@ pub struct MetricsReporterConfig {
     #[schemars(with = "String")]
     #[schemars(extend("contentMediaType" = "text/x-freemarker"))]
     pub body: String,
+    /// Whether the values that `body` prints are escaped for JSON, XML or a form.
+    #[serde(deserialize_with = "null_as_default")]
+    #[schemars(with = "Option<bool>")]
+    #[schemars(extend("x-v2-default" = true, "x-since" = 9, "x-access-neutral" = true))]
+    #[schemars(extend("x-applies" = {"with": "body", "containing": "${"}))]
+    pub escape_values: bool,
     /// Whether the edge's outbound proxy is used. Default false.
     pub use_system_proxy: Option<bool>,
 }

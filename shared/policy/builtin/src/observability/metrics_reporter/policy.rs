@@ -3,6 +3,7 @@
 use std::{rc::Rc, sync::Arc};
 
 use bytes::Bytes;
+use tidegate_expression::Escaping;
 use tidegate_freemarker::Template;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallOptions, CallerUse, Check, CompileContext, Compiled, ConfigError,
@@ -12,7 +13,8 @@ use tidegate_policy::{
 
 use super::{config::MetricsReporterConfig, scope::Snapshot};
 use crate::support::{
-    freemarker::body_error,
+    escaping,
+    freemarker::{body_blockers, body_error},
     outbound::{CallConfig, CompiledCall},
 };
 
@@ -29,7 +31,7 @@ impl PolicyKind for MetricsReporter {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(unsupported_format)];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(blockers)];
     type Config = MetricsReporterConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
@@ -52,19 +54,21 @@ impl PolicyKind for MetricsReporter {
         let step = MetricsReporterStep {
             call,
             body: Arc::new(body),
+            escape_values: config.escape_values,
         };
         Ok(Compiled::inline(step, needs))
     }
 }
 
-fn unsupported_format(config: &MetricsReporterConfig) -> Vec<ConfigError> {
-    Vec::from_iter(Template::undeployable(&config.body).map(body_error))
+fn blockers(config: &MetricsReporterConfig) -> Vec<ConfigError> {
+    body_blockers(&config.body, config.escape_values)
 }
 
 #[derive(Debug)]
 struct MetricsReporterStep {
     call: CompiledCall,
     body: Arc<Template>,
+    escape_values: bool,
 }
 
 impl InlinePolicy for MetricsReporterStep {
@@ -74,6 +78,7 @@ impl InlinePolicy for MetricsReporterStep {
             Ok(call) => {
                 let report = Report {
                     snapshot: Snapshot::new(exchange),
+                    escaping: escaping::for_headers(self.escape_values, call.request.headers()),
                     call,
                     body: Arc::clone(&self.body),
                 };
@@ -91,6 +96,7 @@ struct Report {
     snapshot: Snapshot,
     call: OutboundCall,
     body: Arc<Template>,
+    escaping: Escaping,
 }
 
 impl Reporter for Report {
@@ -98,7 +104,7 @@ impl Reporter for Report {
         let scope = self
             .snapshot
             .complete(record, Arc::clone(&services.time_and_random));
-        let body = match self.body.render(&scope) {
+        let body = match self.body.render_document(&scope, self.escaping) {
             Ok(body) => body,
             Err(error) => {
                 tracing::debug!(%error, "exchange not reported");

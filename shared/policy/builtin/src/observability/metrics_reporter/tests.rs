@@ -168,3 +168,19 @@ fn rejects_invalid_config_with_path() {
         );
     }
 }
+
+#[test]
+fn a_client_cannot_add_fields_to_a_report() {
+    let mut exchange = exchange();
+    let user = r#"a","b":"c"#;
+    exchange
+        .request
+        .headers
+        .insert(http::header::FROM, user.parse().unwrap());
+    let body = r#"{"user":"${request.headers['From'][0]}"}"#;
+    let configuration =
+        json!({"url": "https://metrics.example", "body": body, "escapeValues": true});
+    let calls = reported(&configuration, &mut exchange);
+    let sent: Value = serde_json::from_slice(calls[0].request.body()).unwrap();
+    assert_eq!(sent, json!({"user": user}));
+}

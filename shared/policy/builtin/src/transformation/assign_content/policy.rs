@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use http::StatusCode;
+use tidegate_expression::Escaping;
 use tidegate_freemarker::Template;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
@@ -10,7 +11,8 @@ use tidegate_policy::{
 
 use super::config::AssignContentConfig;
 use crate::support::{
-    freemarker::body_error,
+    escaping,
+    freemarker::{body_blockers, body_error},
     half::{MessageSide, WITH_MESSAGES},
 };
 
@@ -27,26 +29,34 @@ impl PolicyKind for AssignContent {
         protection: Protection::None,
         caller: CallerUse::None,
     };
-    const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(unsupported_format)];
+    const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(blockers)];
     type Config = AssignContentConfig;
 
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let template = Template::compile(&config.body).map_err(body_error)?;
         let needs = template.needs();
-        Ok(Compiled::inline(AssignContentStep(template), needs))
+        // `Content-Type` describes the old body, and a client may have chosen it.
+        let escaping = escaping::configured(config.escape_values, Escaping::Detected);
+        Ok(Compiled::inline(
+            AssignContentStep { template, escaping },
+            needs,
+        ))
     }
 }
 
-fn unsupported_format(config: &AssignContentConfig) -> Vec<ConfigError> {
-    Vec::from_iter(Template::undeployable(&config.body).map(body_error))
+fn blockers(config: &AssignContentConfig) -> Vec<ConfigError> {
+    body_blockers(&config.body, config.escape_values)
 }
 
 #[derive(Debug)]
-struct AssignContentStep(Template);
+struct AssignContentStep {
+    template: Template,
+    escaping: Escaping,
+}
 
 impl AssignContentStep {
     fn apply(&self, exchange: &mut Exchange, half: MessageSide) -> Outcome {
-        match self.0.render(exchange) {
+        match self.template.render_document(exchange, self.escaping) {
             Ok(text) => {
                 half.replace_body(exchange, Bytes::from(text));
                 Outcome::Continue

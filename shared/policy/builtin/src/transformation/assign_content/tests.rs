@@ -139,3 +139,75 @@ fn an_unsupported_format_blocks_deployment_but_not_a_deployed_template() {
     assert_eq!(exchange.request.content.bytes().unwrap(), "12.5");
     assert_eq!(policy.blockers(&json!({"body": "${1?string('0.0')}"})), []);
 }
+
+#[test]
+fn a_value_is_escaped_once_for_its_place() {
+    for (body, value, expected) in [
+        (
+            r#"{"a":"${V}"}"#,
+            r#"x","b":"y"#,
+            r#"{"a":"x\",\"b\":\"y"}"#,
+        ),
+        (r#"{"a":${V}}"#, r#"1,"b":2"#, r#"{"a":"1,\"b\":2"}"#),
+        (r#"{"a":${V}}"#, "[1]", r#"{"a":[1]}"#),
+        (r#"{"a":${V?c}}"#, "\"", r#"{"a":"\""}"#),
+        (r#"{"a":"${V?json_string}"}"#, "\"", r#"{"a":"\""}"#),
+        (r#"{"a":"${V?xml}"}"#, "\\", r#"{"a":"\\"}"#),
+        (r#"["${V?json_string + V}"]"#, "\"", r#"["\\\"\""]"#),
+        (r#"<#assign s = V?json_string>["${s}"]"#, "\"", r#"["\""]"#),
+        (
+            r#"<#assign s>["${V}"]</#assign>[${s}]"#,
+            "\"",
+            r#"[["\""]]"#,
+        ),
+        (
+            r#"[<#attempt>"${no}<#recover>"${V}"</#attempt>]"#,
+            "x",
+            r#"["x"]"#,
+        ),
+        ("<a>${V}</a>", "<b/>&", "<a>&lt;b/&gt;&amp;</a>"),
+        ("<a>${V?html}${V?xml}</a>", "&", "<a>&amp;&amp;</a>"),
+        (
+            "<#assign s><b>${V}</b></#assign><a>${s}</a>",
+            "<",
+            "<a><b>&lt;</b></a>",
+        ),
+        ("a=${V}&b=${V?url}", "&", "a=%26&b=%26"),
+        ("${V}", "<a/>", "<a/>"),
+        ("Hello ${V}", "<\"", "Hello <\""),
+    ] {
+        let body = body.replace('V', "request.content");
+        let mut exchange = exchange();
+        exchange.request.content.set(Bytes::from(value));
+        let configuration = json!({"body": body, "escapeValues": true});
+        assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
+        assert_eq!(
+            exchange.request.content.bytes().unwrap(),
+            expected,
+            "{body}"
+        );
+    }
+}
+
+#[test]
+fn a_value_is_markup_without_escape_values() {
+    let mut exchange = exchange();
+    exchange.request.content.set(Bytes::from("<b/>"));
+    let configuration = json!({"body": "<a>${request.content}</a>"});
+    assert!(run(NAME, &configuration, Phase::Request, &mut exchange).is_continue());
+    assert_eq!(exchange.request.content.bytes().unwrap(), "<a><b/></a>");
+}
+
+#[test]
+fn markup_that_is_joined_with_a_value_blocks_deployment_if_values_are_escaped() {
+    let policy = crate::registry::find(NAME).unwrap();
+    for (body, escapes, expected) in [
+        (r#"[${'["' + request.content + '"]'}]"#, true, 1),
+        ("<#assign s = '<b>' + request.content>${s}", true, 1),
+        ("<#assign s = '<b>' + request.content>${s}", false, 0),
+        ("<a>${'Dear ' + request.content}</a>", true, 0),
+    ] {
+        let configuration = json!({"body": body, "escapeValues": escapes});
+        assert_eq!(policy.blockers(&configuration).len(), expected, "{body}");
+    }
+}
