@@ -445,6 +445,7 @@ fn move_to_policy_record(record: &mut Record, policy_record: &mut KafkaRecord) {
     policy_record.key = record.key.take();
     policy_record.value = record.value.take().into();
     policy_record.headers.clear();
+    policy_record.written_headers.clear();
     let headers = record.headers.drain(..);
     policy_record
         .headers

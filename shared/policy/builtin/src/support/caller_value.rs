@@ -7,7 +7,7 @@ use tidegate_policy::Query;
 pub(crate) const SEARCHED_MAX: usize = 512;
 
 /// What the expressions for the claims, the user, the subscription and the client's certificate contain.
-const IDENTITY_MARKS: [&str; 10] = [
+const IDENTITY_MARKS: [&str; 15] = [
     ".claims",
     ".payload",
     "'user",
@@ -18,7 +18,15 @@ const IDENTITY_MARKS: [&str; 10] = [
     "'oauth.",
     "#subscription",
     "#request.ssl",
+    "#principal",
+    "#ssl",
+    ".principal",
+    "#context.ssl",
+    "#connection.ssl",
 ];
+
+/// The variables that describe the caller. Only Kafka APIs have the last two.
+const CALLER_VARIABLES: [&str; 4] = ["context", "subscription", "principal", "ssl"];
 
 /// How much a value says about the caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +56,7 @@ impl CallerValue {
     pub(crate) fn is_reserved(self, condition: &Condition) -> bool {
         match self {
             Self::None => false,
-            Self::Attribute => condition.mentions("context") || condition.mentions("subscription"),
+            Self::Attribute => CALLER_VARIABLES.iter().any(|name| condition.mentions(name)),
             Self::Identity => true,
         }
     }
@@ -56,12 +64,13 @@ impl CallerValue {
 
 /// Whether a template reads attributes, which hold the claims, or the subscription, or the client's certificate.
 pub(crate) fn reads_caller(template: &Template) -> bool {
-    template.mentions("context")
-        || template.mentions("subscription")
+    CALLER_VARIABLES.iter().any(|name| template.mentions(name))
         || template.variables().any(|read| {
             matches!(
                 read,
-                ("request", Some("ssl")) | ("message", Some("attributes"))
+                ("request", Some("ssl"))
+                    | ("message", Some("attributes"))
+                    | ("connection", Some("attributes" | "principal" | "ssl"))
             )
         })
 }

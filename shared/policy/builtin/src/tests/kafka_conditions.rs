@@ -211,3 +211,70 @@ fn a_condition_can_spare_the_keys_with_a_schema_id() {
         assert_eq!(record.key.unwrap(), new);
     }
 }
+
+/// Returns the values of `user` after the steps have seen a record in which the producer has set that header.
+fn users_after(steps: &[Step]) -> Vec<String> {
+    let mut record = record("k", "v", &[("user", "forged")]);
+    record.offset = None;
+    let before = record.headers.clone();
+    let mut is_changed = false;
+    for step in chain(steps).bind(&Arc::new(connection())).unwrap() {
+        let KafkaStep::Records(step) = step else {
+            panic!("{step:?}")
+        };
+        is_changed |= step.apply(&mut record) == KafkaVerdict::Change;
+    }
+    assert_eq!(is_changed, record.headers != before);
+    let values = record.headers.into_iter().filter_map(|header| header.value);
+    values
+        .map(|value| String::from_utf8(value.to_vec()).unwrap())
+        .collect()
+}
+
+fn set_user(policy: &str, list: &str, value: &str) -> Step {
+    step(
+        policy,
+        json!({list: [{"name": "user", "value": value}]}),
+        None,
+    )
+}
+
+#[test]
+fn a_producers_header_is_removed_if_the_step_has_no_value_or_appends_an_identity() {
+    const TEAM: &str = "{#subscription.metadata['team']}";
+    const MISSING: &str = "{#subscription.metadata['none']}";
+    for policy in ["kafka-transform-headers", "transform-headers"] {
+        let set = |value| set_user(policy, "addHeaders", value);
+        assert!(users_after(&[set(MISSING)]).is_empty(), "{policy}");
+        assert_eq!(
+            users_after(&[set(TEAM), set(MISSING)]),
+            ["blue"],
+            "{policy}"
+        );
+    }
+    let append = |value| set_user("transform-headers", "appendHeaders", value);
+    assert_eq!(users_after(&[append(TEAM)]), ["blue"]);
+    assert_eq!(users_after(&[append("more")]), ["forged", "more"]);
+}
+
+#[test]
+fn a_producers_header_is_removed_if_the_step_that_sets_an_identity_is_skipped() {
+    let never = || Some("{#subscription.metadata['team'] == 'red'}".to_owned());
+    let set = |value| set_user("kafka-transform-headers", "addHeaders", value);
+    for (condition, message_condition) in [(never(), None), (None, never())] {
+        let skipped = |value| Step {
+            condition: condition.clone(),
+            message_condition: message_condition.clone(),
+            ..set(value)
+        };
+        for identity in [
+            "{#context.attributes['application']}",
+            "{#principal}",
+            "{#connection.principal}",
+        ] {
+            assert!(users_after(&[skipped(identity)]).is_empty(), "{identity}");
+            assert_eq!(users_after(&[set("own"), skipped(identity)]), ["own"]);
+        }
+        assert_eq!(users_after(&[skipped("constant")]), ["forged"]);
+    }
+}

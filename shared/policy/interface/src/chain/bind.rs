@@ -2,14 +2,17 @@
 
 use std::sync::Arc;
 
+use bytes::Bytes;
+use tidegate_expression::Condition;
+
 use super::{Chain, CompiledStep};
 use crate::{
-    kafka::{BindError, KafkaConnection, KafkaStep},
+    kafka::{BindError, KafkaConnection, KafkaRecord, KafkaRecords, KafkaStep, KafkaVerdict},
     kind::CompiledPolicy,
 };
 
 impl Chain {
-    /// Binds the steps to a connection, in order, omitting those whose condition is false.
+    /// Binds the steps to a connection, in order. One whose condition is false only removes its reserved headers.
     ///
     /// # Errors
     /// Fails if a step cannot be bound or its condition cannot be evaluated. A connection is never
@@ -26,16 +29,48 @@ impl Chain {
         }
         Ok(bound)
     }
+
+    /// Returns the [reserved headers](crate::KafkaPolicy::reserved_headers) of all steps.
+    #[must_use]
+    pub fn reserved_headers(&self, condition: &Condition) -> Vec<Bytes> {
+        let steps = self.steps().iter();
+        steps
+            .flat_map(|step| step.reserved_headers(condition))
+            .collect()
+    }
+}
+
+/// Takes the place of a skipped step, and removes the producer's headers with these names.
+#[derive(Debug)]
+struct ReservedHeaders(Vec<Bytes>);
+
+impl KafkaRecords for ReservedHeaders {
+    fn apply(&self, record: &mut KafkaRecord) -> KafkaVerdict {
+        record.remove_received_headers(&self.0)
+    }
 }
 
 impl CompiledStep {
+    fn reserved_headers(&self, condition: &Condition) -> Vec<Bytes> {
+        match &self.policy {
+            CompiledPolicy::Kafka(policy) => policy.reserved_headers(condition),
+            CompiledPolicy::Inline(_) | CompiledPolicy::Async(_) => Vec::new(),
+        }
+    }
+
     fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         if let Some(condition) = &self.condition {
             let is_met = condition
                 .evaluate(&**connection)
                 .map_err(|error| BindError::new("condition", error.to_string(), "true or false"))?;
             if !is_met {
-                return Ok(Vec::new());
+                let reserved = self.reserved_headers(condition);
+                if reserved.is_empty() {
+                    return Ok(Vec::new());
+                }
+                return Ok(vec![KafkaStep::Records(Arc::new(ReservedHeaders(
+                    reserved,
+                )))]);
             }
         }
         match &self.policy {

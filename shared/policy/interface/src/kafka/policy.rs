@@ -3,6 +3,9 @@
 use std::fmt;
 use std::sync::Arc;
 
+use bytes::Bytes;
+use tidegate_expression::Condition;
+
 use super::connection::KafkaConnection;
 use super::named::Named;
 use super::names::KafkaNames;
@@ -20,6 +23,11 @@ pub trait KafkaPolicy: fmt::Debug + Send + Sync {
     /// Fails if an expression has no usable value. The connection is then rejected rather than
     /// served without the step.
     fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError>;
+
+    /// Returns the names of the headers that a producer may not supply although `condition` has skipped the step.
+    fn reserved_headers(&self, _condition: &Condition) -> Vec<Bytes> {
+        Vec::new()
+    }
 }
 
 /// A step that cannot be applied to a connection.

@@ -31,6 +31,8 @@ pub struct KafkaRecord {
     pub value: Content,
     /// Its headers, in order; names may repeat.
     pub headers: Vec<KafkaHeader>,
+    /// The headers that steps have added with [`Self::write_header`]. A caller that reuses the record must clear this.
+    pub written_headers: Vec<KafkaHeader>,
     /// Its key and value as their schemas decode them.
     pub decoded: KafkaDecoded,
     /// Why a step could not read it. This goes with any verdict, and the caller of the steps must report and clear it.
@@ -50,6 +52,25 @@ impl KafkaRecord {
         self.headers
             .iter()
             .any(|header| header.name == ENCRYPTION_HEADER)
+    }
+
+    /// Appends a header that [`Self::remove_received_headers`] keeps.
+    pub fn write_header(&mut self, header: KafkaHeader) {
+        self.written_headers.push(header.clone());
+        self.headers.push(header);
+    }
+
+    /// Removes the headers with these names that no step has written. Returns `Change` if there were any, and else `Keep`.
+    pub fn remove_received_headers(&mut self, names: &[Bytes]) -> KafkaVerdict {
+        let before = self.headers.len();
+        let written = &self.written_headers;
+        self.headers
+            .retain(|header| !names.contains(&header.name) || written.contains(header));
+        if self.headers.len() == before {
+            KafkaVerdict::Keep
+        } else {
+            KafkaVerdict::Change
+        }
     }
 
     /// Notes that a step cannot read the record, unless an earlier step has done so.

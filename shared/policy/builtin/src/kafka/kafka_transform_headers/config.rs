@@ -33,7 +33,7 @@ pub struct KafkaTransformHeadersConfig {
 pub struct RecordHeaderConfig {
     /// Name of the header; case matters.
     pub name: String,
-    /// Value, with expressions about the record and the connection. One that evaluates to null leaves headers as they are.
+    /// Value, with expressions about the record and the connection. After null, the record's own header is still removed.
     #[serde(default, deserialize_with = "null_as_default")]
     #[schemars(with = "Option<String>")]
     pub value: String,

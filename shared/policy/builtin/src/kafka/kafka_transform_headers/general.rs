@@ -1,6 +1,6 @@
 //! Runs `transform-headers` on the records of a Kafka API.
 
-use tidegate_policy::{Compiled, ConfigError, Placement, PolicyKind as _, StepReport};
+use tidegate_policy::{Compiled, ConfigError, Phase, Placement, PolicyKind as _, StepReport};
 
 use super::config::{KafkaTransformHeadersConfig, RecordHeaderConfig};
 use super::policy::{KafkaTransformHeaders, check_record_headers, compile_record_headers};
@@ -10,9 +10,12 @@ use crate::transformation::transform_headers::{
 };
 
 impl OnRecords for KafkaTransformHeaders {
-    fn compile_for_records(config: &TransformHeadersConfig) -> Result<Compiled, ConfigError> {
+    fn compile_for_records(
+        config: &TransformHeadersConfig,
+        phase: Phase,
+    ) -> Result<Compiled, ConfigError> {
         let (config, appended) = for_records(config);
-        compile_record_headers(TransformHeaders::<Self>::NAME, &config, &appended)
+        compile_record_headers(TransformHeaders::<Self>::NAME, &config, &appended, phase)
     }
 
     fn check_for_records(

@@ -1,6 +1,9 @@
 //! Compiles and runs the `kafka-transform-headers` policy.
 
+use std::slice;
+
 use bytes::Bytes;
+use tidegate_expression::Condition;
 use tidegate_model::{Notice, NoticeCode};
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
@@ -12,6 +15,7 @@ use super::config::{KafkaTransformHeadersConfig, RecordHeaderConfig};
 use crate::kafka::support::{
     ReadError, RecordStep, RecordTemplate, Rendered, record_policy, warn_of_growth,
 };
+use crate::support::caller_value::CallerValue;
 
 /// A whitelist keeps these, because a record cannot be decoded without them.
 const SCHEMA_HEADERS: [&[u8]; 2] = [b"__key_schema_id", b"__value_schema_id"];
@@ -35,8 +39,8 @@ impl PolicyKind for KafkaTransformHeaders {
         })];
     type Config = KafkaTransformHeadersConfig;
 
-    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
-        compile_record_headers(Self::NAME, &config, &[])
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+        compile_record_headers(Self::NAME, &config, &[], ctx.phase)
     }
 }
 
@@ -45,6 +49,7 @@ pub(super) fn compile_record_headers(
     policy: &'static str,
     config: &KafkaTransformHeadersConfig,
     appended: &[RecordHeaderConfig],
+    phase: Phase,
 ) -> Result<Compiled, ConfigError> {
     let mut set = Vec::new();
     for (list, headers, replaces) in [
@@ -55,11 +60,18 @@ pub(super) fn compile_record_headers(
             let path = format!("{list}[{index}]");
             let name = name(&header.name, || format!("{path}.name"))?;
             let value = RecordTemplate::compile(policy, format!("{path}.value"), &header.value)?;
-            set.push((name, value, replaces));
+            let caller_value = CallerValue::of(value.template(), &header.value);
+            set.push(SetHeader {
+                name,
+                value,
+                replaces,
+                caller_value,
+            });
         }
     }
     Ok(record_policy(Transformation {
         set: set.into(),
+        is_publishing: phase == Phase::MessageRequest,
         keep: names(&config.whitelist_headers, "whitelistHeaders")?,
         remove: names(&config.remove_headers, "removeHeaders")?,
     }))
@@ -123,20 +135,45 @@ fn name(text: &str, path: impl Fn() -> String) -> Result<Bytes, ConfigError> {
 }
 
 #[derive(Debug)]
+struct SetHeader {
+    name: Bytes,
+    value: RecordTemplate,
+    /// Whether it replaces the headers of that name.
+    replaces: bool,
+    caller_value: CallerValue,
+}
+
+#[derive(Debug)]
 struct Transformation {
-    /// Each name and value, and whether it replaces the headers of that name.
-    set: Box<[(Bytes, RecordTemplate, bool)]>,
+    set: Box<[SetHeader]>,
+    is_publishing: bool,
     keep: Box<[Bytes]>,
     remove: Box<[Bytes]>,
 }
 
 impl RecordStep for Transformation {
+    fn reserved_headers(&self, condition: &Condition) -> Vec<Bytes> {
+        self.set
+            .iter()
+            .filter(|header| self.is_publishing && header.caller_value.is_reserved(condition))
+            .map(|header| header.name.clone())
+            .collect()
+    }
+
     /// Each value sees the headers set before it.
     fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict {
         let mut is_changed = false;
-        for (name, template, replaces) in &self.set {
-            let value = match template.render(record, connection) {
-                Ok(Rendered::Null(_)) => continue,
+        for entry in &self.set {
+            let name = &entry.name;
+            let names_producer = self.is_publishing && entry.caller_value != CallerValue::None;
+            let value = match entry.value.render(record, connection) {
+                Ok(Rendered::Null(_)) => {
+                    if entry.replaces || names_producer {
+                        let verdict = record.remove_received_headers(slice::from_ref(name));
+                        is_changed |= verdict == KafkaVerdict::Change;
+                    }
+                    continue;
+                }
                 Ok(
                     Rendered::Complete(bytes)
                     | Rendered::Partial(bytes, _)
@@ -152,10 +189,12 @@ impl RecordStep for Transformation {
                     ));
                 }
             };
-            if *replaces {
+            if entry.replaces {
                 record.headers.retain(|header| header.name != *name);
+            } else if names_producer {
+                record.remove_received_headers(slice::from_ref(name));
             }
-            record.headers.push(KafkaHeader {
+            record.write_header(KafkaHeader {
                 name: name.clone(),
                 value,
             });

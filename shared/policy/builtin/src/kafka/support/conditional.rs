@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tidegate_expression::{Lookup, Scope, Segment, TimeAndRandom};
+use tidegate_expression::{Condition, Lookup, Scope, Segment, TimeAndRandom};
 use tidegate_policy::{
     BindError, BoxFuture, KafkaBatch, KafkaCipher, KafkaConnection, KafkaPolicy, KafkaProducing,
     KafkaRecord, KafkaRecords, KafkaStep, KafkaVerdict, Services,
@@ -27,8 +27,11 @@ fn applies(condition: Option<&RecordCondition>, scope: &WithoutRecord<'_>) -> bo
 
 impl Conditional {
     fn bound<S>(&self, step: S, connection: &Arc<KafkaConnection>) -> Bound<S> {
+        let condition = self.condition.as_ref();
+        let reserved = condition.map(|own| self.policy.reserved_headers(&own.condition));
         Bound {
             step,
+            reserved_headers: reserved.unwrap_or_default(),
             condition: self.condition.clone(),
             rejects_unreadable: self.rejects_unreadable,
             connection: Arc::clone(connection),
@@ -65,11 +68,17 @@ impl KafkaPolicy for Conditional {
         }
         Ok(bound)
     }
+
+    fn reserved_headers(&self, condition: &Condition) -> Vec<Bytes> {
+        self.policy.reserved_headers(condition)
+    }
 }
 
 #[derive(Debug)]
 struct Bound<S> {
     step: S,
+    /// What is removed from a record for which the condition is false.
+    reserved_headers: Vec<Bytes>,
     condition: Option<RecordCondition>,
     rejects_unreadable: bool,
     connection: Arc<KafkaConnection>,
@@ -80,7 +89,9 @@ impl Bound<Vec<Arc<dyn KafkaRecords>>> {
         let condition = self.condition.as_ref();
         let of_group = record.is_condition_unknown;
         match condition.map(|condition| condition.decide(record, &self.connection)) {
-            Some(Decision::Known(false)) => return KafkaVerdict::Keep,
+            Some(Decision::Known(false)) => {
+                return record.remove_received_headers(&self.reserved_headers);
+            }
             Some(Decision::Blocked) => return KafkaVerdict::Undecided,
             // A malformed record must not avoid a validation or a filter.
             Some(Decision::Unknown(_)) => record.is_condition_unknown = true,

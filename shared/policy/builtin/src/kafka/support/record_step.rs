@@ -3,6 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use bytes::Bytes;
+use tidegate_expression::Condition;
 use tidegate_policy::{
     BindError, BoxFuture, Compiled, KafkaConnection, KafkaPolicy, KafkaRecord, KafkaRecords,
     KafkaStep, KafkaVerdict, Services,
@@ -14,6 +16,11 @@ use crate::kafka::schemas;
 pub(crate) trait RecordStep: fmt::Debug + Send + Sync + 'static {
     /// Processes one record of a connection.
     fn apply(&self, record: &mut KafkaRecord, connection: &KafkaConnection) -> KafkaVerdict;
+
+    /// See [`KafkaPolicy::reserved_headers`].
+    fn reserved_headers(&self, _condition: &Condition) -> Vec<Bytes> {
+        Vec::new()
+    }
 }
 
 /// Wraps a record step as a compiled policy.
@@ -31,6 +38,10 @@ impl KafkaPolicy for Shared {
             connection: Arc::clone(connection),
         };
         Ok(vec![KafkaStep::Records(Arc::new(bound))])
+    }
+
+    fn reserved_headers(&self, condition: &Condition) -> Vec<Bytes> {
+        self.0.reserved_headers(condition)
     }
 }
 

@@ -42,6 +42,10 @@ impl RecordTemplate {
         })
     }
 
+    pub(crate) fn template(&self) -> &Template {
+        &self.template
+    }
+
     /// Evaluates the template, and marks a record that it cannot read, even if there is a result.
     ///
     /// # Errors

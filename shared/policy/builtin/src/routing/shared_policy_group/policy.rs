@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use bytes::Bytes;
 use futures::FutureExt as _;
 use http::StatusCode;
 use tidegate_expression::{Condition, Requirements};
@@ -132,6 +133,10 @@ impl Group {
 impl KafkaPolicy for Group {
     fn bind(&self, connection: &Arc<KafkaConnection>) -> Result<Vec<KafkaStep>, BindError> {
         self.chain.bind(connection)
+    }
+
+    fn reserved_headers(&self, condition: &Condition) -> Vec<Bytes> {
+        self.chain.reserved_headers(condition)
     }
 }
 

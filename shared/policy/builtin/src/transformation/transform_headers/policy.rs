@@ -26,7 +26,10 @@ pub trait OnRecords: Send + Sync + 'static {
     ///
     /// # Errors
     /// Fails on the first invalid field.
-    fn compile_for_records(config: &TransformHeadersConfig) -> Result<Compiled, ConfigError>;
+    fn compile_for_records(
+        config: &TransformHeadersConfig,
+        phase: Phase,
+    ) -> Result<Compiled, ConfigError>;
 
     /// Judges a step where it runs.
     fn check_for_records(
@@ -50,7 +53,7 @@ impl<R: OnRecords> PolicyKind for TransformHeaders<R> {
 
     fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         if ctx.is_kafka {
-            return R::compile_for_records(&config);
+            return R::compile_for_records(&config, ctx.phase);
         }
         let (set, needs) = compile_headers(&config.add_headers, "addHeaders")?;
         let (add, needs_to_add) = compile_headers(&config.append_headers, "appendHeaders")?;
