@@ -6,24 +6,31 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::io;
+use std::net::SocketAddr;
 use std::sync::{Mutex, PoisonError};
 use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
+use http::uri::Authority;
 use ldap3::{
-    Ldap, LdapConnAsync, LdapConnSettings, LdapError, Scope, SearchEntry, SearchOptions,
+    Ldap, LdapConnAsync, LdapConnSettings, LdapError, Scope, SearchEntry, SearchOptions, StdStream,
     ldap_escape,
 };
 use tidegate_expression::Value;
 use tidegate_model::Secret;
+use tidegate_net::AddressRule;
 use tidegate_policies::resources::LdapUsersConfig;
 use tidegate_policy::{
     AuthenticationProvider, BoxFuture, Identity, ResourceError, Services,
     budget::{ApiShares, Resource},
 };
+use tokio::net::{TcpStream, lookup_host};
 
 use crate::credentials::are_plausible;
 
+const PORT: u16 = 389;
+const TLS_PORT: u16 = 636;
 const DEFAULT_FILTER: &str = "uid={0}";
 const DEFAULT_TIMEOUT_MS: u64 = 5000;
 
@@ -162,10 +169,8 @@ impl LdapUsers {
         let permit = shares.acquire(Resource::UpstreamConnections, 1)?;
         let mut last_error = LdapError::EndOfStream;
         for url in &self.urls {
-            let settings = LdapConnSettings::new()
-                .set_conn_timeout(self.timeout)
-                .set_starttls(self.use_start_tls);
-            match LdapConnAsync::with_settings(settings, url).await {
+            let opened = tokio::time::timeout(self.timeout, self.open(url)).await;
+            match opened.unwrap_or_else(|elapsed| Err(io::Error::from(elapsed).into())) {
                 Ok((connection, ldap)) => {
                     // The task ends when `ldap` is dropped.
                     tokio::spawn(async move {
@@ -180,6 +185,16 @@ impl LdapUsers {
             }
         }
         Err(unavailable(last_error))
+    }
+
+    /// Opens the socket itself, so that the address which is checked is the one that is connected to.
+    async fn open(&self, url: &str) -> Result<(LdapConnAsync, Ldap), LdapError> {
+        let addresses = server_addresses(url, &AddressRule::for_endpoints()).await?;
+        let stream = TcpStream::connect(addresses.as_slice()).await?;
+        let settings = LdapConnSettings::new()
+            .set_std_stream(StdStream::Tcp(stream.into_std()?))
+            .set_starttls(self.use_start_tls);
+        LdapConnAsync::with_settings(settings, url).await
     }
 
     async fn check_on(
@@ -225,6 +240,18 @@ impl LdapUsers {
     }
 }
 
+/// Returns the addresses of the server in an LDAP URL that `rule` allows.
+async fn server_addresses(url: &str, rule: &AddressRule) -> io::Result<Vec<SocketAddr>> {
+    let (scheme, rest) = url.split_once("://").unwrap_or_default();
+    let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
+    let authority = authority.parse::<Authority>().map_err(io::Error::other)?;
+    let default_port = if scheme == "ldaps" { TLS_PORT } else { PORT };
+    let host = authority.host().trim_matches(['[', ']']);
+    let port = authority.port_u16().unwrap_or(default_port);
+    let addresses = lookup_host((host, port)).await?.collect();
+    Ok(rule.filter(addresses)?)
+}
+
 fn unavailable(error: impl fmt::Display) -> ResourceError {
     ResourceError::Unavailable(error.to_string())
 }
@@ -263,6 +290,20 @@ mod tests {
     use tidegate_policy::budget::Budgets;
 
     use super::*;
+
+    #[tokio::test]
+    async fn a_server_has_only_allowed_addresses() {
+        for (url, expected) in [
+            ("ldap://127.0.0.1/dc=a b", Some("127.0.0.1:389")),
+            ("ldaps://[::1]", Some("[::1]:636")),
+            ("ldaps://127.0.0.1:7", Some("127.0.0.1:7")),
+            ("ldap://[fe80::1]", None),
+        ] {
+            let found = server_addresses(url, &AddressRule::NotLinkLocal).await;
+            let first = found.ok().map(|addresses| addresses[0].to_string());
+            assert_eq!(first.as_deref(), expected, "{url}");
+        }
+    }
 
     #[tokio::test]
     async fn connections_count_against_the_share_of_their_api() {

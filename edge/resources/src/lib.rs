@@ -13,6 +13,7 @@ mod inline_users;
 mod ldap;
 mod memory;
 mod oauth2;
+mod redis_addresses;
 mod redis_cache;
 mod redis_counters;
 mod redis_limiter;

@@ -13,6 +13,7 @@ use bytes::Bytes;
 use parking_lot::Mutex as ShortMutex;
 use redis::aio::MultiplexedConnection;
 use redis::{AsyncConnectionConfig, Client, IntoConnectionInfo as _, RedisError};
+use tidegate_net::AddressRule;
 use tidegate_policies::resources::{RedisCacheConfig, RedisSentinel};
 use tidegate_policy::{
     BoxFuture, Cache, ConfigError, ResourceError, Services,
@@ -20,6 +21,7 @@ use tidegate_policy::{
 };
 use tokio::sync::Mutex;
 
+use crate::redis_addresses::AllowedAddresses;
 use crate::redis_servers::{SentinelSettings, Servers, address};
 
 const DEFAULT_HOST: &str = "localhost";
@@ -38,6 +40,8 @@ type Connection = Mutex<Option<(MultiplexedConnection, Permit)>>;
 /// One cache.
 pub(crate) struct RedisCache {
     servers: Mutex<Servers>,
+    /// Hosts and ports of the sentinels, if there are any.
+    sentinels: Vec<(String, u16)>,
     worker_connection: Connection,
     /// A separate connection, because the thread that opens one also drives it, and slow lanes
     /// compute for long.
@@ -69,6 +73,10 @@ impl RedisCache {
         })?;
         Ok(Self {
             servers: Mutex::new(servers),
+            sentinels: config
+                .enabled_sentinel()
+                .map(|sentinel| nodes(&sentinel))
+                .unwrap_or_default(),
             worker_connection: Mutex::new(None),
             lane_connection: Mutex::new(None),
             failed_at: ShortMutex::new(None),
@@ -97,12 +105,7 @@ impl RedisCache {
         if since_failure().is_some_and(|passed| passed < RECONNECT_BACKOFF) {
             return Err(unreachable_error());
         }
-        let config = AsyncConnectionConfig::new()
-            .set_connection_timeout(Some(self.timeout))
-            .set_response_timeout(Some(self.timeout));
-        let connected = self
-            .with_timeout(async { self.servers.lock().await.connect(&config).await })
-            .await;
+        let connected = self.with_timeout(self.open()).await;
         *self.failed_at.lock() = connected.is_err().then(Instant::now);
         *current = connected.as_ref().ok().map(|connection| {
             // Never rejected: a cache has two at most, and saves calls to endpoints.
@@ -112,6 +115,16 @@ impl RedisCache {
             )
         });
         connected
+    }
+
+    async fn open(&self) -> Result<MultiplexedConnection, RedisError> {
+        let addresses = AllowedAddresses(AddressRule::for_endpoints());
+        addresses.check_sentinels(&self.sentinels).await?;
+        let config = AsyncConnectionConfig::new()
+            .set_dns_resolver(addresses)
+            .set_connection_timeout(Some(self.timeout))
+            .set_response_timeout(Some(self.timeout));
+        self.servers.lock().await.connect(&config).await
     }
 
     async fn with_timeout<T>(
@@ -177,9 +190,8 @@ fn sentinel_servers(
     sentinel: &RedisSentinel,
     config: &RedisCacheConfig,
 ) -> Result<Servers, RedisError> {
-    let nodes = sentinel.nodes.iter().flatten();
     Servers::with_sentinels(SentinelSettings {
-        sentinels: nodes.map(|node| (node.host.clone(), node.port)).collect(),
+        sentinels: nodes(sentinel),
         name: sentinel.master_id.as_deref().unwrap_or_default(),
         is_encrypted: is_encrypted(config),
         user: "",
@@ -187,6 +199,11 @@ fn sentinel_servers(
         sentinel_password: sentinel.password.expose(),
         database: 0,
     })
+}
+
+fn nodes(sentinel: &RedisSentinel) -> Vec<(String, u16)> {
+    let nodes = sentinel.nodes.iter().flatten();
+    nodes.map(|node| (node.host.clone(), node.port)).collect()
 }
 
 fn is_encrypted(config: &RedisCacheConfig) -> bool {

@@ -124,9 +124,19 @@ fn may_send_token(fields: &Map<String, Value>) -> bool {
 
 /// Whether the field names a server by a link-local address, with or without a scheme and a port.
 fn is_link_local_target(name: &str, text: &str) -> bool {
-    if !["target", "url", "host", "serverHost", "bootstrapServers"].contains(&name) {
-        return false;
-    }
+    let fields = [
+        "target",
+        "url",
+        "host",
+        "serverHost",
+        "bootstrapServers",
+        "contextSourceUrl",
+        "servers",
+    ];
+    fields.contains(&name) && text.split(',').map(str::trim).any(is_link_local_server)
+}
+
+fn is_link_local_server(text: &str) -> bool {
     let literal = text.parse::<IpAddr>().ok().or_else(|| {
         let authority = text.split_once("://").map_or(text, |(_, rest)| rest);
         let url = url::Url::parse(&format!("http://{authority}")).ok()?;
@@ -156,6 +166,11 @@ mod tests {
             (discovery(json!({"ssl": {"trustAll": true}})), tokens),
             (json!({"target": "http://[fe80::1]:8080/a"}), link_local),
             (json!({"target": {"host": "fe80::1"}}), link_local),
+            (json!({"servers": ["[fe80::1]:53"]}), link_local),
+            (
+                json!({"contextSourceUrl": "ldap://a/dc=b,dc=c, ldap://[fe80::1]"}),
+                link_local,
+            ),
             (discovery(json!({"service": "web"})), &[]),
             (json!({"trustStore": {"path": "", "content": "PEM"}}), &[]),
             (json!({"path": "/shop", "target": "http://10.0.0.1"}), &[]),

@@ -8,7 +8,7 @@ use tidegate_edge_core::{
     node::NodeInfo,
 };
 use tidegate_edge_transport::{
-    io::{configure_long_lived, endpoint_addresses},
+    io::{allowed_addresses, configure_long_lived, endpoint_addresses},
     upstream::{ClientTls, ProxyError, ProxyOptions, TlsError, tls_options, tunnel},
 };
 use tidegate_model::api::{SslOptions, TcpEndpointConfiguration};
@@ -195,7 +195,9 @@ impl Target {
                 if host.parse::<IpAddr>().is_ok() {
                     endpoint_addresses(host, port).await?;
                 }
-                let stream = TcpStream::connect((proxy.host.as_str(), proxy.port)).await?;
+                let addresses =
+                    allowed_addresses(&proxy.addresses, &proxy.host, proxy.port).await?;
+                let stream = TcpStream::connect(addresses.as_slice()).await?;
                 tunnel(stream, proxy, host, port).await?
             }
         };

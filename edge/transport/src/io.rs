@@ -54,10 +54,20 @@ pub fn configure_long_lived(stream: &TcpStream) -> io::Result<()> {
 /// # Errors
 /// The name does not resolve, or none of its addresses is allowed.
 pub async fn endpoint_addresses(host: &str, port: u16) -> io::Result<Vec<SocketAddr>> {
+    allowed_addresses(&AddressRule::for_endpoints(), host, port).await
+}
+
+/// Returns the addresses of a host that `rule` allows.
+///
+/// # Errors
+/// As [`endpoint_addresses`].
+pub async fn allowed_addresses(
+    rule: &AddressRule,
+    host: &str,
+    port: u16,
+) -> io::Result<Vec<SocketAddr>> {
     let addresses = tokio::net::lookup_host((host, port)).await?.collect();
-    AddressRule::for_endpoints()
-        .filter(addresses)
-        .map_err(|forbidden| io::Error::new(io::ErrorKind::PermissionDenied, forbidden))
+    Ok(rule.filter(addresses)?)
 }
 
 /// Opens a long-lived connection to a broker, with TLS if there is a configuration.

@@ -1,6 +1,7 @@
 //! Which addresses a target may be connected to.
 
 use std::{
+    io,
     net::{IpAddr, SocketAddr},
     sync::OnceLock,
 };
@@ -28,6 +29,12 @@ pub enum AddressRule {
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("the address {0} is not allowed")]
 pub struct ForbiddenAddress(pub IpAddr);
+
+impl From<ForbiddenAddress> for io::Error {
+    fn from(forbidden: ForbiddenAddress) -> Self {
+        Self::new(io::ErrorKind::PermissionDenied, forbidden)
+    }
+}
 
 impl AddressRule {
     /// Returns the rule for the servers that definitions name. It is [`Self::NotLinkLocal`] unless another was set.

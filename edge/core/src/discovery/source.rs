@@ -10,6 +10,7 @@ use tidegate_model::{
     Secret,
     api::{DiscoveryConfiguration, DiscoverySource, DnsDiscovery, Service},
 };
+use tidegate_net::AddressRule;
 
 use super::{
     api_client::{ApiClient, InvalidUrl},
@@ -194,10 +195,16 @@ fn dns_source(
             Ok(address) => Ok(SocketAddr::new(address, DNS_PORT)),
             Err(_no_bare_address) => server.parse::<SocketAddr>(),
         };
-        parsed.map_err(|_invalid| {
-            let expected = "an address such as 10.0.0.2 or 10.0.0.2:53";
-            invalid(field(&format!("servers[{index}]")), server, expected)
-        })
+        let expected = match parsed {
+            Ok(address) if AddressRule::for_endpoints().allows(address.ip()) => return Ok(address),
+            Ok(_) => "an address that is not link-local, or an edge with `allow-link-local`",
+            Err(_) => "an address such as 10.0.0.2 or 10.0.0.2:53",
+        };
+        Err(invalid(
+            field(&format!("servers[{index}]")),
+            server,
+            expected,
+        ))
     });
     Ok(DnsSource {
         name: name.into(),
@@ -225,5 +232,30 @@ fn read_ca_file(
             file,
             "a file with certificates in PEM",
         )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tidegate_model::api::DnsRecords;
+
+    use super::*;
+
+    #[test]
+    fn a_name_server_is_not_link_local_by_default() {
+        for (server, is_allowed) in [
+            ("10.0.0.2", true),
+            ("fe80::1", false),
+            ("[fe80::1]:5353", false),
+        ] {
+            let dns = DnsDiscovery {
+                name: "shop.test".to_owned(),
+                records: DnsRecords::A,
+                port: Some(80),
+                servers: vec![server.to_owned()],
+            };
+            let source = dns_source(&dns, &|name: &str| name.to_owned());
+            assert_eq!(source.is_ok(), is_allowed, "{server}");
+        }
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use tidegate_edge_transport::upstream::{ProxyOptions, ProxyProtocol, ProxyUser};
 use tidegate_expression::{Scope, Template};
 use tidegate_model::api::{HttpProxy, LoadBalancer, ProxyKind};
+use tidegate_net::AddressRule;
 
 use super::error::{BuildError, invalid};
 use crate::{balance::Algorithm, node::NodeInfo};
@@ -62,6 +63,7 @@ pub fn proxy_options(
                 },
                 host: host.clone(),
                 port: *port,
+                addresses: AddressRule::for_endpoints(),
                 user: name.map(|name| ProxyUser {
                     name,
                     password: password.unwrap_or_default(),

@@ -123,7 +123,7 @@ settings! {
         /// Tenant whose endpoints this edge uses.
         #[arg(long, env = "TIDEGATE_TENANT")]
         tenant: String;
-        /// Lets endpoints and policies use link-local addresses, where clouds serve the machine's credentials.
+        /// Lets API definitions use link-local addresses, where clouds serve the machine's credentials.
         #[arg(long, env = "TIDEGATE_ALLOW_LINK_LOCAL", value_name = "BOOL")]
         allow_link_local: bool = false;
         /// Private networks that webhooks may call, comma-separated, such as `10.1.0.0/16`.

@@ -8,6 +8,7 @@ use tidegate_edge_core::{
 };
 use tidegate_edge_transport::upstream::{ProxyOptions, ProxyProtocol};
 use tidegate_model::TagSelector;
+use tidegate_net::AddressRule;
 use tidegate_wire::sandbox::{MESSAGE_BYTES_MAX, Message as _, Run, RunResult, Setup};
 
 use super::{
@@ -44,6 +45,7 @@ fn sandbox(setup: &Setup) -> anyhow::Result<Sandbox> {
         host: "proxy.invalid".to_owned(),
         port: 3128,
         user: None,
+        addresses: AddressRule::Any,
     });
     Ok(Sandbox {
         assets: Assets::read(&setup.assets)?,

@@ -80,7 +80,7 @@ async fn connect_untimed(
         Some(proxy) => {
             let host = tunnel_host(options, resolver).await?;
             let addresses = resolve(resolver, options, &proxy.host, proxy.port).await?;
-            let stream = connect_any(&addresses, attempt_delay)
+            let stream = connect_any(&proxy.addresses.filter(addresses)?, attempt_delay)
                 .await
                 .map_err(UpstreamError::Connect)?;
             Ok(tunnel(stream, proxy, &host, options.port).await?)
@@ -186,6 +186,21 @@ mod tests {
         let connecting = connect_any(&addresses, attempt_delay);
         let stream = tokio::time::timeout(Duration::from_secs(5), connecting).await;
         assert_eq!(stream.unwrap().unwrap().peer_addr().unwrap(), alive);
+    }
+
+    #[tokio::test]
+    async fn a_proxy_has_its_own_rule() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let mut proxy = crate::upstream::ProxyOptions::parse(&url).unwrap();
+        proxy.addresses = AddressRule::Public("127.0.0.2".parse().unwrap());
+        let options = TargetOptions {
+            proxy: Some(proxy),
+            ..TargetOptions::new("shop.test", 80)
+        };
+        let resolver = Resolver::with_lookup(|_host| Box::pin(std::future::ready(Ok(Vec::new()))));
+        let connected = connect(&UpstreamTarget::intern(options).unwrap(), &resolver).await;
+        assert!(matches!(connected, Err(UpstreamError::Forbidden(_))));
     }
 
     #[tokio::test]

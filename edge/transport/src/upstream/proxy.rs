@@ -3,6 +3,7 @@
 use std::{fmt, io};
 
 use base64::{Engine as _, prelude::BASE64_STANDARD};
+use tidegate_net::AddressRule;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::TcpStream,
@@ -24,6 +25,8 @@ pub struct ProxyOptions {
     pub port: u16,
     /// Credentials, if the proxy requires them.
     pub user: Option<ProxyUser>,
+    /// The addresses that the proxy itself may have.
+    pub addresses: AddressRule,
 }
 
 /// Credentials for a proxy.
@@ -65,7 +68,7 @@ pub enum ProxyError {
 
 impl ProxyOptions {
     /// Parses a URL with the scheme `http`, `socks4` or `socks5`, and a port; `None` if it is
-    /// invalid.
+    /// invalid. The URL is a setting of the edge, so it may name any address.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let url = Url::parse(text).ok()?;
@@ -92,6 +95,7 @@ impl ProxyOptions {
             host: host.trim_matches(['[', ']']).to_owned(),
             port: url.port().unwrap_or(default_port),
             user,
+            addresses: AddressRule::Any,
         })
     }
 }
@@ -103,6 +107,7 @@ impl fmt::Debug for ProxyOptions {
             .field("host", &self.host)
             .field("port", &self.port)
             .field("with_user", &self.user.is_some())
+            .field("addresses", &self.addresses)
             .finish()
     }
 }
