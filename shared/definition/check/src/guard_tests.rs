@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tidegate_model::{Asset, AssetKind, NoticeSeverity};
 
-use super::{check, tests::changed, undeployable, undeployable_asset};
+use super::{check, parse_source, tests::changed, undeployable, undeployable_asset};
 
 fn step(policy: &str, configuration: &Value) -> Value {
     json!({"policy": policy, "configuration": configuration})
@@ -166,4 +166,145 @@ fn a_guard_that_reads_the_token_of_selection_rules_blocks_an_api_with_a_jwt_plan
     let blockers = undeployable(&document, &check(&document, &[]).api.unwrap());
     let paths: Vec<_> = blockers.into_iter().map(|blocker| blocker.path).collect();
     assert_eq!(paths, ["flows[0].request[0].condition"]);
+}
+
+fn blocked_paths(document: &Value) -> Vec<String> {
+    let checked = check(document, &[]);
+    assert_eq!(checked.violations, [], "{document}");
+    let blockers = undeployable(document, &checked.api.unwrap());
+    blockers.into_iter().map(|blocker| blocker.path).collect()
+}
+
+fn flow_on(path: &str, methods: &[&str], steps: &Value) -> Value {
+    json!({"selectors": [{"type": "http", "path": path, "methods": methods}], "request": steps})
+}
+
+#[test]
+fn a_guard_that_misses_an_overridden_method_blocks() {
+    let change = step("policy-override-request-method", &json!({"method": "PUT"}));
+    let limit = step("rate-limit", &json!({"rate": {"limit": 1, "key": "all"}}));
+    let when = |condition: &str| {
+        let mut step = limit.clone();
+        step["condition"] = json!(condition);
+        json!({"request": [step]})
+    };
+    let (alone, limits) = (json!([change]), json!([limit]));
+    for (mode, first, second, is_blocked) in [
+        ("default", &alone, flow_on("/", &["PUT"], &limits), true),
+        ("default", &alone, when("{#request.method == 'PUT'}"), true),
+        ("default", &alone, when("{#request.method != 'GET'}"), true),
+        (
+            "best-match",
+            &alone,
+            flow_on("/:id", &["PUT"], &json!([guard()])),
+            true,
+        ),
+        ("default", &alone, when("{#request.method == 'GET'}"), false),
+        (
+            "default",
+            &alone,
+            flow_on("/", &["GET", "PUT"], &limits),
+            false,
+        ),
+        ("default", &alone, flow_on("/bc", &["PUT"], &limits), false),
+        (
+            "default",
+            &alone,
+            flow_on("/", &["PUT"], &json!([guard()])),
+            false,
+        ),
+        (
+            "default",
+            &json!([limit, change]),
+            flow_on("/", &["PUT"], &limits),
+            false,
+        ),
+    ] {
+        let mut document = changed("/flows", json!([flow_on("/b", &["GET"], first), second]));
+        document["flowExecution"] = json!({"mode": mode});
+        let expected = Vec::from_iter(is_blocked.then_some("flows[1].request[0]"));
+        assert_eq!(blocked_paths(&document), expected, "{mode} {second}");
+    }
+}
+
+#[test]
+fn a_step_that_would_withhold_nothing_from_tool_calls_blocks() {
+    let strip = step("transform-headers", &json!({"removeHeaders": ["x"]}));
+    let stamp = step(
+        "transform-headers",
+        &json!({"addHeaders": [{"name": "a", "value": "b"}]}),
+    );
+    let deny = |methods: &[&str]| {
+        let list = json!({"blacklist": [{"pattern": "/mcp", "methods": methods}]});
+        json!([{"request": [step("resource-filtering", &list)]}])
+    };
+    let on = |path: &str, step: &Value| json!({"selectors": [{"type": "http", "path": path}], "response": [step]});
+    let mut conditional = strip.clone();
+    conditional["condition"] = json!("{#request.pathInfo == '/mcp'}");
+    for (flows, is_blocked) in [
+        (json!([on("/mcp", &strip)]), true),
+        (json!([flow_on("/mcp", &["POST"], &json!([strip]))]), true),
+        (json!([{"response": [conditional]}]), true),
+        (deny(&[]), true),
+        (deny(&["GET"]), false),
+        (json!([on("/mcp", &stamp)]), false),
+        (json!([on("/mcp", &strip), on("/t", &strip)]), false),
+        (json!([flow_on("/mcp", &[], &json!([guard()]))]), false),
+    ] {
+        let tool = json!({"toolDefinition": {"name": "t"}, "gatewayMapping": {"http": {"method": "GET", "path": "/t"}}});
+        let mut document = changed("/flows", flows);
+        document["listeners"][0]["entrypoints"] =
+            json!([{"type": "http-proxy"}, {"type": "mcp", "configuration": {"tools": [tool]}}]);
+        let paths = blocked_paths(&document);
+        assert_eq!(
+            paths.len(),
+            usize::from(is_blocked),
+            "{document}: {paths:?}"
+        );
+    }
+}
+
+#[test]
+fn a_blacklist_from_a_property_that_the_api_lacks_blocks() {
+    for (entry, is_blocked) in [
+        ("{#api.properties['blokced']}", true),
+        ("{#properties['blokced']}", true),
+        ("{#api.properties['blocked']}", false),
+        ("{#api.properties['other'] ?: ''}", false),
+    ] {
+        let filter = step(
+            "ip-filtering",
+            &json!({"blacklistIps": ["192.0.2.1", entry]}),
+        );
+        let mut document = changed("/flows", json!([{"request": [filter]}]));
+        document["properties"] = json!([{"key": "blocked", "value": "192.0.2.2"}]);
+        let expected = is_blocked.then_some("flows[0].request[0].configuration.blacklistIps[1]");
+        assert_eq!(
+            blocked_paths(&document),
+            Vec::from_iter(expected),
+            "{entry}"
+        );
+    }
+}
+
+#[test]
+fn a_number_that_would_change_a_guard_or_a_price_is_rejected_in_every_format() {
+    let flows = |policy: &str, settings: &str| {
+        format!("flows: [{{request: [{{policy: {policy}, configuration: {{{settings}}}}}]}}]")
+    };
+    let priced =
+        "endpointGroups: [{endpoints: [{configuration: {models: [{name: a, inputPrice: 0,15}]}}]}]";
+    for (spec, is_rejected) in [
+        (flows("rbac", "roles: [007]"), true),
+        (flows("kafka-record-encryption", "topics: [a, 0x1F]"), true),
+        (priced.to_owned(), true),
+        (flows("rbac", "roles: ['007']"), false),
+        (flows("rate-limit", "rate: {limit: +5}"), false),
+        (flows("mock", "headers: [{name: a, value: 007}]"), false),
+    ] {
+        let text =
+            format!("apiVersion: tidegate/v1\nkind: Api\nmetadata: {{name: a}}\nspec: {{{spec}}}");
+        let read = parse_source("a.yaml", text.as_bytes());
+        assert_eq!(read.is_err(), is_rejected, "{spec}: {read:?}");
+    }
 }

@@ -4,7 +4,9 @@ use serde_json::Value;
 use tidegate_model::{Api, Asset, Kind, Notice, Violation, manifests::ineffective_settings};
 use tidegate_policies::{Guards, expression_notices};
 
-use crate::{never_matching::check_selectors, unmatched::check_methods};
+use crate::{
+    never_matching::check_selectors, property_reads::empty_blacklists, unmatched::check_methods,
+};
 
 /// Lists the protections of an API that would silently not run, except those with one of the `known` blockers.
 pub(crate) fn of_api(document: &Value, api: &Api, known: &[Violation]) -> Vec<Violation> {
@@ -12,6 +14,7 @@ pub(crate) fn of_api(document: &Value, api: &Api, known: &[Violation]) -> Vec<Vi
     for (path, flow) in api.all_flows() {
         check_selectors(flow, &path, &mut notices);
     }
+    notices.extend(empty_blacklists(api));
     Guards::of_api(api).blockers(&notices, known)
 }
 

@@ -432,3 +432,21 @@ fn a_condition_on_the_name_of_a_plan_gets_a_notice() {
         );
     }
 }
+
+#[test]
+fn a_search_in_the_audience_must_have_one_meaning_in_a_kafka_guard() {
+    for (search, is_error) in [("contains('-test')", true), ("containsAll({'a'})", false)] {
+        let mut step = encryption("a");
+        step["condition"] = json!(format!(
+            "{{#context.attributes['jwt.claims']['aud'].{search}}}"
+        ));
+        let mut document = api(&json!({"type": "NONE"}), true);
+        document["flows"] = json!([{"publish": [step]}]);
+        let notices = check(&document, &[]).notices;
+        let has_error = notices.iter().any(|notice| {
+            notice.code.as_str() == "audience-search"
+                && notice.severity == tidegate_model::NoticeSeverity::ErrorInV2
+        });
+        assert_eq!(has_error, is_error, "{search}");
+    }
+}

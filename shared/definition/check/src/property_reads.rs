@@ -1,12 +1,12 @@
 //! Warns of keys, credentials and addresses that come from a property that the API does not have.
 //!
-//! Flows are not checked, because a step may take an absent property as a switch that is off.
+//! Of flows, only blacklists of addresses are checked, because another step may take an absent property as a switch that is off.
 
 use serde_json::Value;
 use tidegate_model::{
-    Api, Notice, NoticeCode,
+    Api, Notice, NoticeCode, NoticeSeverity,
     lenient::Lenient as _,
-    nearest,
+    lenient_structs, nearest,
     outline::{Outline, Part},
 };
 
@@ -19,10 +19,6 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
 
 /// Returns a warning for each field that relies on a missing property.
 pub(crate) fn missing_properties(api: &Api, document: &Value) -> Vec<Notice> {
-    let dynamic = api.services.dynamic_property.as_ref();
-    if dynamic.is_some_and(|service| service.enabled) {
-        return Vec::new();
-    }
     let plans = Outline::of(document).plans.iter().enumerate();
     let securities = plans
         .filter(|(_, plan)| Part::of(plan).status != "closed")
@@ -30,10 +26,50 @@ pub(crate) fn missing_properties(api: &Api, document: &Value) -> Vec<Notice> {
             Some((format!("plans[{index}].security"), plan.get("security")?))
         });
     let others = ["endpointGroups", "resources"].map(|name| (name.to_owned(), &document[name]));
-    let keys = || api.properties.iter().map(|property| property.key.as_str());
     let reads = securities
         .chain(others)
         .flat_map(|(path, part)| property_reads(part, &path));
+    unknown_keys(api, reads)
+}
+
+lenient_structs! {
+    struct AddressFilter<'a> {
+        blacklist: &'a Value = "blacklistIps",
+    }
+}
+
+/// Returns a finding for each entry of a blacklist that denies no address, because its property is missing.
+pub(crate) fn empty_blacklists(api: &Api) -> Vec<Notice> {
+    let mut reads = Vec::new();
+    for (path, flow) in api.all_flows() {
+        for (index, step) in flow.request.iter().enumerate() {
+            let path = format!("{path}.request[{index}].configuration.blacklistIps");
+            reads.extend(property_reads(
+                AddressFilter::of(&step.configuration).blacklist,
+                &path,
+            ));
+        }
+    }
+    let blocking = |notice: Notice| {
+        notice
+            .with_remedy(
+                "Add the property, or end the expression with `?: ''` if the list is optional.",
+            )
+            .with_severity(NoticeSeverity::BlockerInGuard)
+    };
+    unknown_keys(api, reads.into_iter())
+        .into_iter()
+        .map(blocking)
+        .collect()
+}
+
+/// Reports the reads, each a key and a path, of the properties that the API neither has nor can fetch.
+fn unknown_keys(api: &Api, reads: impl Iterator<Item = (String, String)>) -> Vec<Notice> {
+    let dynamic = api.services.dynamic_property.as_ref();
+    if dynamic.is_some_and(|service| service.enabled) {
+        return Vec::new();
+    }
+    let keys = || api.properties.iter().map(|property| property.key.as_str());
     let missing = reads.filter(|(key, _)| keys().all(|own| own != key.as_str()));
     let notices = missing.take(VIOLATIONS_MAX).map(|(key, path)| {
         let hint = nearest(&key, keys()).map(|near| format!("; did you mean {near:?}?"));

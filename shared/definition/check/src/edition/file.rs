@@ -8,7 +8,7 @@ use tidegate_model::{
     release::SUPPORTED,
 };
 
-use super::{manifest, safe_defaults};
+use super::{manifest, numbers, safe_defaults};
 
 /// What can be read of a file.
 #[derive(Debug, Default)]
@@ -41,10 +41,7 @@ fn read_file(name: &str, content: &[u8], level: u32) -> ParsedFile {
                 .push((violation.in_source(name), written.lines.of("")));
         } else {
             match written.read() {
-                Ok((mut document, lines)) => {
-                    safe_defaults::complete(&mut document, level);
-                    file.documents.push((document, lines));
-                }
+                Ok((document, lines)) => file.add_older(name, document, lines, level),
                 Err(found) => file
                     .violations
                     .extend(found.into_iter().map(|one| (one, 0))),
@@ -103,15 +100,22 @@ pub fn parse_source(name: &str, content: &[u8]) -> Result<Vec<SourceDocument>, V
 }
 
 impl ParsedFile {
+    fn add_older(&mut self, name: &str, mut document: SourceDocument, lines: Lines, level: u32) {
+        let ambiguous = numbers::in_protections(&document, &lines);
+        if ambiguous.is_empty() {
+            safe_defaults::complete(&mut document, level);
+            self.documents.push((document, lines));
+            return;
+        }
+        for violation in ambiguous {
+            let line = lines.of(&violation.path);
+            self.violations.push((violation.in_source(name), line));
+        }
+    }
+
     fn add_v2(&mut self, name: &str, written: WrittenDocument, level: u32) {
         let mut lines = written.lines;
-        let expected = "a plain decimal number, or a text in quotes";
-        let ambiguous: Vec<_> = lines
-            .notices()
-            .iter()
-            .filter(|notice| notice.code.is_error_in_v2())
-            .map(|notice| Violation::with_reason(notice.path.as_str(), &notice.message, expected))
-            .collect();
+        let ambiguous = numbers::all(&lines);
         let read = if ambiguous.is_empty() {
             manifest::read(written.value, &mut lines, level)
         } else {

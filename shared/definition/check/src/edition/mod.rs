@@ -21,6 +21,7 @@ mod job_tests;
 mod kafka;
 mod manifest;
 mod names;
+mod numbers;
 mod other_names;
 mod overrides;
 mod safe_defaults;

@@ -6,13 +6,16 @@
 use serde_json::Value;
 use tidegate_expression::Template;
 use tidegate_model::{
-    Notice, NoticeCode,
+    Notice, NoticeCode, NoticeSeverity,
     api::{Api, PlanStatus, Selector},
 };
-use tidegate_policy::Protection;
+use tidegate_policy::{Phase, Protection};
 
-use super::steps::PlacedStep;
-use crate::{configuration::normalized, registry::find, scripting::javascript::AttributeWrites};
+use super::{comparisons::conditions, steps::PlacedStep};
+use crate::{
+    configuration::normalized, registry::find, scripting::javascript::AttributeWrites,
+    validate::flows::is_guard,
+};
 
 /// Checks a step and the condition of its flow.
 pub(super) fn in_step(placed: &PlacedStep<'_>) -> impl Iterator<Item = Notice> {
@@ -35,11 +38,31 @@ pub(super) fn in_step(placed: &PlacedStep<'_>) -> impl Iterator<Item = Notice> {
             .iter()
             .any(|selector| matches!(selector, Selector::Condition { condition, .. } if searches(condition)))
     });
+    let severity = severity(placed);
     of_flow
         .map(|(_, path)| format!("{path}.selectors"))
         .chain(of_step.then(|| placed.path.clone()))
-        .map(notice)
+        .map(move |path| notice(path).with_severity(severity))
         .chain(copy)
+}
+
+/// An HTTP request is checked under both meanings. A guard of records or messages gets only one, so `tidegate/v2` must say which.
+fn severity(placed: &PlacedStep<'_>) -> NoticeSeverity {
+    let has_search = |source: &str| {
+        ["['aud'].contains(", ".aud.contains("]
+            .iter()
+            .any(|search| source.contains(*search))
+    };
+    let is_ambiguous = !matches!(placed.phase, Phase::Request | Phase::Response)
+        && conditions(placed)
+            .iter()
+            .any(|(source, _)| has_search(source))
+        && is_guard(placed.step);
+    if is_ambiguous {
+        NoticeSeverity::ErrorInV2
+    } else {
+        NoticeSeverity::Warning
+    }
 }
 
 pub(super) fn in_selection_rules(api: &Api) -> impl Iterator<Item = Notice> {

@@ -1,23 +1,31 @@
-//! Warns of the steps that can reject a request, and that edges do not apply to an overridden method.
+//! Finds the steps that can reject a request, and that edges do not apply to an overridden method.
+//!
+//! A guard that is certainly selected for the new method, and not for the client's, blocks the deployment.
 
-use std::{collections::HashMap, slice};
+use std::{collections::HashMap, mem, ptr, slice};
 
+use tidegate_expression::Comparison;
 use tidegate_model::{
-    Notice, NoticeCode,
-    api::{FlowMode, Selector, Step},
+    Notice, NoticeCode, NoticeSeverity,
+    api::{FlowMode, PathOperator, Selector, Step},
 };
 use tidegate_policy::{Phase, Placement, Protection};
 
-use super::steps::{Owner, PlacedStep, enabled};
+use super::{
+    comparisons::conditions,
+    steps::{Owner, PlacedStep, enabled},
+};
 use crate::{
     compile::denies_access,
     configuration::normalized,
     registry::find,
     routing::shared_policy_group::{NoGroups, PolicyGroups},
+    validate::flows::is_guard,
 };
 
 /// Limits the work, because every step is compared with every override.
 const OVERRIDES_MAX: usize = 256;
+const METHODS: [&str; 7] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 
 /// What a step, or all steps of a group, have to do with the method.
 #[derive(Clone, Default)]
@@ -106,16 +114,122 @@ pub(super) fn unchecked_methods(
         .filter(|(index, _, found)| *index >= earlier.len() && found.can_reject);
     checked
         .filter_map(|(index, placed, found)| {
-            let message = overrides
-                .iter()
-                .find_map(|(at, source, method)| gap(source, *method, at < index, placed, found))?;
-            Some(Notice::new(
-                NoticeCode::UncheckedMethod,
-                &placed.path,
-                message,
-            ))
+            let mut warning = None;
+            for (at, source, method) in &overrides {
+                let is_earlier = at < index;
+                let Some(message) = gap(source, *method, is_earlier, placed, found) else {
+                    continue;
+                };
+                let is_skipped =
+                    (is_earlier && !found.is_enforced) || shares_best_match(source, placed);
+                if is_skipped && let Some(notice) = avoided(source, *method, placed) {
+                    return Some(notice);
+                }
+                warning = warning.or(Some(message));
+            }
+            warning.map(|message| Notice::new(NoticeCode::UncheckedMethod, &placed.path, message))
         })
         .collect()
+}
+
+/// Returns whether the steps are in two flows of which only one runs.
+fn shares_best_match(source: &PlacedStep<'_>, placed: &PlacedStep<'_>) -> bool {
+    placed.mode == FlowMode::BestMatch
+        && source.owner == placed.owner
+        && source.plan_index() == placed.plan_index()
+        && source.flow.as_ref().map(|(_, path)| path) != placed.flow.as_ref().map(|(_, path)| path)
+}
+
+/// Returns a blocker if a client can certainly avoid a guard, by a method that `source` changes to one of the guard's.
+fn avoided(
+    source: &PlacedStep<'_>,
+    method: Option<&str>,
+    placed: &PlacedStep<'_>,
+) -> Option<Notice> {
+    let method = method?;
+    let (flow, _) = source.flow.as_ref()?;
+    let is_repeated = enabled(&flow.request)
+        .any(|(_, step)| !ptr::eq(step, placed.step) && step.policy == placed.step.policy);
+    let is_staged = [source.owner, placed.owner].contains(&Owner::StagingPlan);
+    if is_repeated || is_staged || !shares_path(source, placed) || !selects(placed, method)? {
+        return None;
+    }
+    let sent = METHODS
+        .into_iter()
+        .find(|sent| selects(source, sent) == Some(true) && selects(placed, sent) == Some(false))?;
+    is_guard(placed.step).then(|| {
+        let message = format!(
+            "another step changes {sent} to {method}, and this step does not run for those requests"
+        );
+        let remedy = format!(
+            "Select the step for {sent} too, or repeat it in the flow that overrides the method."
+        );
+        Notice::new(NoticeCode::UncheckedMethod, &placed.path, message)
+            .with_remedy(remedy)
+            .with_severity(NoticeSeverity::BlockerInGuard)
+    })
+}
+
+/// Returns whether a step's selectors and conditions admit a client's method; `None` if a condition is too complex to tell.
+fn selects(placed: &PlacedStep<'_>, method: &str) -> Option<bool> {
+    let mut is_selected = selectors(placed).iter().all(|selector| match selector {
+        Selector::Http { methods, .. } => {
+            methods.is_empty() || methods.iter().any(|own| own == method)
+        }
+        _ => true,
+    });
+    for (source, _) in conditions(placed) {
+        if !reads_method(source) {
+            continue;
+        }
+        let comparisons = Comparison::of_condition(source);
+        let is_simple = !comparisons.is_empty()
+            && comparisons
+                .iter()
+                .all(|one| one.property == "method" && !one.is_prefix);
+        let is_named = comparisons.iter().any(|one| one.literal == method);
+        let negations: usize = ["!", "not", " ne "]
+            .iter()
+            .map(|word| source.matches(*word).count())
+            .sum();
+        is_selected &= match (is_simple, negations, comparisons.len()) {
+            (true, 0, _) => is_named,
+            (true, 1, 1) => !is_named,
+            _ => return None,
+        };
+    }
+    Some(is_selected)
+}
+
+/// Returns whether some path is certainly selected for both steps.
+fn shares_path(one: &PlacedStep<'_>, other: &PlacedStep<'_>) -> bool {
+    let (mut short, mut long) = (path_segments(one), path_segments(other));
+    if short.0.len() > long.0.len() {
+        mem::swap(&mut short, &mut long);
+    }
+    let ((short, operator), (long, _)) = (short, long);
+    (short.len() == long.len() || operator != PathOperator::Equals)
+        && short
+            .iter()
+            .zip(&long)
+            .all(|(left, right)| left == right || left.starts_with(':') || right.starts_with(':'))
+}
+
+fn path_segments<'a>(placed: &PlacedStep<'a>) -> (Vec<&'a str>, PathOperator) {
+    let found = selectors(placed)
+        .iter()
+        .find_map(|selector| match selector {
+            Selector::Http {
+                path,
+                path_operator,
+                ..
+            } => {
+                let segments = path.split('/').filter(|segment| !segment.is_empty());
+                Some((segments.collect(), *path_operator))
+            }
+            _ => None,
+        });
+    found.unwrap_or_default()
 }
 
 /// Returns why a step does not check the method that `source` sets.

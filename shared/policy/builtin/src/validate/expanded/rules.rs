@@ -5,6 +5,7 @@ use std::{
     ptr,
 };
 
+use serde_json::Value;
 use tidegate_model::{
     Notice,
     api::{Api, ApiKind, Flow, HTTP_GET, Listener, Qos, Step},
@@ -17,7 +18,7 @@ use super::{
     decoding::Decoding,
     grpc_targets::{NEEDS_GRPC, has_only_http1},
     steps::{Owner, PlacedStep, enabled},
-    tool_calls::skipped_for_tools,
+    tool_calls::{skipped_for_tools, unprotected_tools},
 };
 use crate::{
     access::llm_acl::LlmAcl,
@@ -165,12 +166,29 @@ impl<'a> Rules<'a> {
         if self.lacks_grpc_target && policy.name() == GrpcWeb::NAME && !takes_any_type(placed) {
             found.unmet.get_or_insert_with(|| NEEDS_GRPC.to_owned());
         }
-        if let Some(path) = &self.tools_path {
-            found
-                .notices
-                .extend(skipped_for_tools(placed, &configuration, path));
-        }
+        self.check_tool_calls(placed, &configuration, &mut found);
         found
+    }
+
+    fn check_tool_calls(
+        &self,
+        placed: &PlacedStep<'_>,
+        configuration: &Value,
+        found: &mut StepFindings,
+    ) {
+        let Some(path) = &self.tools_path else {
+            return;
+        };
+        let Some(notice) = skipped_for_tools(placed, configuration, path) else {
+            return;
+        };
+        // A step of the same policy in another flow may be the one for tool calls.
+        let flows = self.flows_by_policy.get(placed.step.policy.as_str());
+        let can_block = placed.owner == Owner::Api && flows.is_none_or(|flows| flows.len() == 1);
+        match unprotected_tools(placed, configuration, path).filter(|_| can_block) {
+            Some(expected) if found.unmet.is_none() => found.unmet = Some(expected),
+            _ => found.notices.push(notice),
+        }
     }
 
     fn placement<'p>(&'p self, placed: &'p PlacedStep<'_>) -> Placement<'p> {

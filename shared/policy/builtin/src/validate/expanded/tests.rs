@@ -425,10 +425,7 @@ fn a_step_that_edges_skip_for_an_overridden_method_gets_a_warning() {
         &api("proxy", "default", &json!([on("/", &["PUT"], &limit)])),
         shared,
     );
-    assert_eq!(
-        paths(&found.shared.notices, "unchecked-method"),
-        "flows[0].request[0]"
-    );
+    assert_eq!(found.shared.undeployable[0].path, "flows[0].request[0]");
 }
 
 #[test]
@@ -513,7 +510,7 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
     for (flow, expected) in [
         (
             json!({"selectors": on_path, "request": [strip]}),
-            "skipped-for-tools",
+            "misplaced-step",
         ),
         (
             json!({"selectors": on_path, "request": [rbac(), strip]}),
@@ -521,12 +518,9 @@ fn steps_that_miss_the_requests_they_mean_are_reported() {
         ),
         (
             json!({"selectors": on_path, "request": [rbac()], "response": [strip]}),
-            "skipped-for-tools",
+            "misplaced-step",
         ),
-        (
-            json!({"request": [filter("blacklist")]}),
-            "skipped-for-tools",
-        ),
+        (json!({"request": [filter("blacklist")]}), "misplaced-step"),
         (json!({"request": [filter("whitelist")]}), ""),
         (when("{#request.headers['x'] == 'a'}"), "never-matches"),
         (block("{#api.properties['a']}"), "optional-blacklist"),

@@ -1,14 +1,32 @@
-//! Warns of steps that depend on the MCP path, and so miss tool calls, whose requests have the paths of their tools.
+//! Finds the steps that depend on the MCP path, and so miss tool calls, whose requests have the paths of their tools.
 
 use serde_json::Value;
+use tidegate_expression::Comparison;
 use tidegate_model::{
     Notice, NoticeCode,
     api::{Selector, Step},
+    lenient::Lenient as _,
+    lenient_structs,
 };
 use tidegate_policy::{Phase, Protection};
 
-use super::steps::{PlacedStep, enabled};
-use crate::{registry::find, support::caller_value::SEARCHED_MAX};
+use super::{
+    comparisons::conditions,
+    steps::{PlacedStep, enabled},
+};
+use crate::{compile::Safeguard, registry::find, support::caller_value::SEARCHED_MAX};
+
+lenient_structs! {
+    /// The configuration of `resource-filtering`.
+    struct Filter<'a> {
+        blacklist: Vec<FilterEntry<'a>> = "blacklist",
+    }
+
+    struct FilterEntry<'a> {
+        pattern: &'a str = "pattern",
+        methods: Vec<&'a str> = "methods",
+    }
+}
 
 /// Checks a step of an API that serves tools on `mcp_path`.
 pub(super) fn skipped_for_tools(
@@ -45,6 +63,43 @@ pub(super) fn skipped_for_tools(
         );
         let remedy = "Give its flow a selector of type `mcp` instead, or the paths of the tools.";
         Notice::new(NoticeCode::SkippedForTools, &placed.path, message).with_remedy(remedy)
+    })
+}
+
+/// Returns what is expected instead of a step from [`skipped_for_tools`], if it denies, limits or removes something and
+/// certainly names the path of MCP messages.
+pub(super) fn unprotected_tools(
+    placed: &PlacedStep<'_>,
+    configuration: &Value,
+    mcp_path: &str,
+) -> Option<String> {
+    let (flow, _) = placed.flow.as_ref()?;
+    let is_post = |method: &str| method.eq_ignore_ascii_case("POST");
+    let is_selected = flow.selectors.iter().any(|selector| match selector {
+        Selector::Http { path, methods, .. } => {
+            path.trim_end_matches('/') == mcp_path
+                && (methods.is_empty() || methods.iter().map(String::as_str).any(is_post))
+        }
+        _ => false,
+    });
+    let is_required = conditions(placed).iter().any(|(source, _)| {
+        !source.contains(['!', '|'])
+            && matches!(
+                Comparison::of_condition(source).as_slice(),
+                [only] if only.property.starts_with("path") && only.literal.ends_with(mcp_path)
+            )
+    });
+    let is_denied = Filter::of(configuration).blacklist.iter().any(|entry| {
+        entry.pattern.trim_matches(['/', '*']) == mcp_path.trim_matches('/')
+            && (entry.methods.is_empty() || entry.methods.iter().copied().any(is_post))
+    });
+    let withholds =
+        Safeguard::of_policy(&placed.step.policy, configuration) == Safeguard::Withholds;
+    (withholds && (is_selected || is_required || is_denied)).then(|| {
+        format!(
+            "a step that does not depend on the path {mcp_path}, because a tool call has the path of its tool. \
+             Give its flow the selector `{{type: mcp}}`, with `methods` for only some messages, or the paths of the tools"
+        )
     })
 }
 

@@ -1,7 +1,7 @@
 //! Applies the rules to every step, and gives each finding a path in the checked document.
 
 use tidegate_model::{
-    Asset, Notice, NoticeCode, Violation,
+    Asset, Notice, NoticeCode, NoticeSeverity, Violation,
     api::Api,
     asset::{Organization, SharedPolicyGroup},
 };
@@ -95,6 +95,7 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         .shared
         .notices
         .retain(|notice| !checked.own.notices.contains(notice));
+    checked.shared.block_avoided_guards();
     if rules.is_exhausted() {
         let message =
             "the shared policy groups expand to so many steps that only the first were checked";
@@ -162,6 +163,18 @@ impl Verdict {
             self.block(placed, "policy", &placed.step.policy, expected);
         }
         self.warn(found.notices);
+    }
+
+    /// Blocks the guards that a client avoids through an override. `Guards` does that only where no shared step is involved.
+    fn block_avoided_guards(&mut self) {
+        let avoided = self.notices.extract_if(.., |notice| {
+            notice.code == NoticeCode::UncheckedMethod
+                && notice.severity == NoticeSeverity::BlockerInGuard
+        });
+        self.undeployable.extend(avoided.map(|notice| {
+            let expected = format!("a protection that takes effect. {}", notice.remedy);
+            Violation::with_reason(notice.path, &notice.message, expected)
+        }));
     }
 
     /// Adds the findings that depend on several steps, any of which may be in a group.
