@@ -50,11 +50,18 @@ fn page_during(
 fn a_page_waits_for_a_key_and_drops_only_the_messages_that_never_get_one() -> anyhow::Result<()> {
     let (keys, broker) = (Keys::start()?, Broker::mosquitto()?);
     let steps = [step(POLICY, &json!({"key": "/vault/transit/orders"}))];
-    let api = |name, phase| mqtt_api(name, &broker, false).steps(phase, &steps);
+    let mut disabled = steps.clone();
+    disabled[0]["enabled"] = json!(false);
+    let decrypting = |name| {
+        let flows = json!([{"name": "all", "publish": disabled, "subscribe": steps}]);
+        mqtt_api(name, &broker, false).set("/flows", flows)
+    };
     let apis = [
-        api("stored", "publish").shared("/producer/retained", true),
-        api("brief", "subscribe").set(DURATION, 2000),
-        api("lasting", "subscribe"),
+        mqtt_api("stored", &broker, false)
+            .steps("publish", &steps)
+            .shared("/producer/retained", true),
+        decrypting("brief").set(DURATION, 2000),
+        decrypting("lasting"),
     ];
     let settings = keys.files.edge_config();
     let arguments = ["--no-sample", "--edge-config", &settings];

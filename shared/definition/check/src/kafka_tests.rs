@@ -260,7 +260,7 @@ fn protected_topics_that_have_other_names_cannot_be_deployed() {
         ),
     ] {
         configuration["topics"] = json!(["orders"]);
-        let hides = json!({"subscribe": [{"policy": policy, "configuration": configuration}]});
+        let hides = only_in_subscribe(&json!({"policy": policy, "configuration": configuration}));
         for (of_plan, of_api, is_rejected) in [
             (json!([]), json!([renames, hides]), false),
             (json!([hides]), json!([renames]), false),
@@ -302,7 +302,7 @@ fn a_protective_step_cannot_depend_on_the_clients_name_for_a_renamed_topic() {
             ("{#message.headers['topic'] == 'orders'}", false),
         ] {
             step["messageCondition"] = json!(condition);
-            let flow = json!({"subscribe": [step]});
+            let flow = only_in_subscribe(&step);
             for (of_plan, of_api, is_renamed) in [
                 (json!([]), json!([flow]), false),
                 (json!([]), json!([renames, flow]), true),
@@ -318,6 +318,16 @@ fn a_protective_step_cannot_depend_on_the_clients_name_for_a_renamed_topic() {
             }
         }
     }
+}
+
+/// Returns a flow with a step, and with the disabled copy that an API needs if it only decrypts.
+fn only_in_subscribe(step: &Value) -> Value {
+    let mut flow = json!({"subscribe": [step]});
+    if step["policy"] == "kafka-record-encryption" {
+        flow["publish"] = json!([step]);
+        flow["publish"][0]["enabled"] = json!(false);
+    }
+    flow
 }
 
 /// Counts the notices with a code in an API with one flow.
@@ -350,6 +360,25 @@ fn encryption(key: &str) -> Value {
 }
 
 #[test]
+fn an_api_that_only_decrypts_must_say_that_producers_store_plaintext() {
+    let (step, mut disabled) = (encryption("a"), encryption("a"));
+    disabled["enabled"] = json!(false);
+    for (flow, is_blocked) in [
+        (json!({"subscribe": [step]}), true),
+        (json!({"publish": [disabled], "subscribe": [step]}), false),
+        (json!({"publish": [step], "subscribe": [step]}), false),
+    ] {
+        let mut document = api(&json!({"type": "NONE"}), true);
+        document["flows"] = json!([flow]);
+        let blockers = crate::undeployable(&document, &check(&document, &[]).api.unwrap());
+        let has_blocker = blockers
+            .iter()
+            .any(|blocker| blocker.path == "flows[0].subscribe[0]");
+        assert_eq!(has_blocker, is_blocked, "{flow}: {blockers:?}");
+    }
+}
+
+#[test]
 fn encryption_that_is_half_configured_gets_a_notice() {
     let [a, b, old] = ["a", "b", "old"].map(encryption);
     let on = |topic: &str| {
@@ -368,7 +397,7 @@ fn encryption_that_is_half_configured_gets_a_notice() {
         ),
         (json!({"publish": [on("cards")], "subscribe": [a]}), 0),
         (json!({"publish": [a]}), 1),
-        (json!({"subscribe": [a]}), 1),
+        (json!({"subscribe": [a]}), 0),
         (json!({"publish": [a], "subscribe": [b]}), 1),
         (json!({"publish": [a], "subscribe": [a]}), 0),
         (json!({"publish": [old], "subscribe": [b]}), 0),

@@ -130,7 +130,7 @@ fn access_rules_and_vault_govern_decryption() -> anyhow::Result<()> {
     let as_previous = json!({"key": "/vault/transit/orders", "previousKeys": ["payroll"]});
     for configuration in [short_lived("payroll"), as_previous] {
         let reader = NativeApi {
-            publish: Vec::new(),
+            publish: vec![(super::fixture::POLICY, short_lived("orders"))],
             ..api("orders", &configuration)?
         };
         let file = gateway.system.write("reader.json", &reader.definition())?;

@@ -108,7 +108,14 @@ impl<'a> Deployment<'a> {
                         .map(|effect| add_header("X-Effect", effect)),
                 );
             }
-            json!([{phase: steps}])
+            let mut flow = json!({phase: steps});
+            // An API that only decrypts must say so.
+            if example.step["policy"] == "kafka-record-encryption"
+                && case.phase == Phase::MessageResponse
+            {
+                flow["publish"] = json!([patched(step, &json!({"enabled": false}))]);
+            }
+            json!([flow])
         };
         let api = case
             .api_type

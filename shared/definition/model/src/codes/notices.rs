@@ -36,7 +36,7 @@ codes! {
             => "Compare with the right to apply the file, or keep the encrypted values of an export in it.",
         MissingDictionary = "missing-dictionary": "An expression reads a dictionary or an entry that is not deployed in the environment."
             => "Deploy the dictionary with that entry, correct the expression, or give it a default with `?:`.",
-        EncryptionIncomplete = "encryption-incomplete": "An API decrypts records but encrypts none, or does not decrypt with a key or for a topic that it encrypts."
+        EncryptionIncomplete = "encryption-incomplete": "An API does not decrypt with a key or for a topic that it encrypts."
             => "Put the step in both `publish` and `subscribe`, with the same `key` and `topics`.",
         UnknownServer = "unknown-server": "A listener has an ID in `servers`, or a Kafka `port`, that the API's edges do not have."
             => "Correct the ID, or start an edge with that server. Remove `port`, unless a load balancer listens there or all clients use plaintext.",

@@ -1,9 +1,9 @@
-//! Warns of an API that does not decrypt what it encrypts, or only decrypts.
+//! Blocks an API that only decrypts, and warns of one that does not decrypt what it encrypts.
 
 use std::collections::BTreeSet;
 
 use tidegate_model::{
-    Notice, NoticeCode,
+    Notice, NoticeCode, Violation,
     api::{Api, ApiKind, Listener, MessageEntrypoint, Step},
     lenient::Lenient as _,
     lenient_structs,
@@ -12,27 +12,50 @@ use tidegate_policy::{Phase, SecretPath};
 
 use super::record_steps::RecordStep;
 
+/// Lists the steps that decrypt in an API whose producers store plaintext. A disabled copy in `publish` says that this is meant,
+/// as it is while encryption is being turned on.
+pub(super) fn only_decrypting(api: &Api, steps: &[RecordStep<'_>]) -> Vec<Violation> {
+    let encrypts_nothing = keys(steps, Phase::MessageRequest).is_some_and(|found| found.is_empty());
+    if !encrypts_nothing || !serves(api, Phase::MessageRequest) {
+        return Vec::new();
+    }
+    let disabled: BTreeSet<&str> = api
+        .all_flows()
+        .flat_map(|(_, flow)| &flow.publish)
+        .filter(|step| !step.enabled)
+        .map(|step| step.policy.as_str())
+        .collect();
+    let decrypting = steps.iter().filter(|step| {
+        step.effects
+            .as_ref()
+            .is_some_and(|effects| !effects.keys.is_empty())
+            && !disabled.contains(step.placed.step.policy.as_str())
+    });
+    let violation = |step: &RecordStep<'_>| {
+        Violation::with_reason(
+            step.placed.path.as_str(),
+            "no step encrypts in `publish`, so producers store plaintext",
+            "this step in `publish` too, with `enabled: false` if the API should only decrypt",
+        )
+    };
+    decrypting.map(violation).collect()
+}
+
 pub(super) fn check(api: &Api, steps: &[RecordStep<'_>]) -> Vec<Notice> {
     let mut notices = Vec::new();
-    let encrypting = keys(steps, Phase::MessageRequest);
     let decrypting = keys(steps, Phase::MessageResponse);
     for RecordStep { placed, effects } in steps {
         let Some(effects) = effects.as_ref().filter(|effects| !effects.keys.is_empty()) else {
             continue;
         };
-        let message = match (placed.phase, &encrypting, &decrypting) {
-            (Phase::MessageResponse, Some(keys), _)
-                if keys.is_empty() && serves(api, Phase::MessageRequest) =>
-            {
-                "no step encrypts in `publish`, so producers store plaintext"
-            }
-            (Phase::MessageRequest, _, Some(keys))
+        let message = match (placed.phase, &decrypting) {
+            (Phase::MessageRequest, Some(keys))
                 if effects.keys.iter().any(|key| !keys.contains(key))
                     && serves(api, Phase::MessageResponse) =>
             {
                 "no step in `subscribe` has this key, so consumers cannot read the records"
             }
-            (Phase::MessageRequest, ..)
+            (Phase::MessageRequest, _)
                 if api.kind == ApiKind::Native && has_undecrypted_topic(placed.step, steps) =>
             {
                 "no step in `subscribe` lists all `topics` of this step, so consumers get ciphertext"

@@ -180,6 +180,8 @@ impl Verdict {
     /// Adds the findings that depend on several steps, any of which may be in a group.
     fn add_records(&mut self, api: &Api, steps: &[RecordStep<'_>]) {
         self.undeployable.extend(renamings::check(steps));
+        self.undeployable
+            .extend(encryption::only_decrypting(api, steps));
         self.undeployable.truncate(FINDINGS_MAX);
         self.warn(encryption::check(api, steps));
     }
