@@ -6,6 +6,9 @@ use super::{
 };
 use crate::manual::page::substitute;
 
+/// What only an operator can do after an installation.
+const NEW_CLUSTER_ADVICE: [&str; 2] = ["BACKUP_MISSING", "ROOT_KEY_ONLINE"];
+
 #[test]
 #[ignore = "starts a Kubernetes cluster"]
 fn one_installation_for_each_region_gives_voters_and_serving_edges() -> anyhow::Result<()> {
@@ -52,19 +55,19 @@ fn root_key_goes_offline(operator: &Operator<'_>) -> anyhow::Result<()> {
         kubectl exec tidegate-control-$node -- find . /etc/tidegate -name root.key -o -name admin-token
         done")?;
     assert_eq!(copies, "");
-    let await_advice = |expected: bool| {
-        retry("the advice of doctor", || {
-            let report = operator.sh("tidegate cluster doctor -o json")?;
-            anyhow::ensure!(report.contains("ROOT_KEY_ONLINE") == expected, "{report}");
-            Ok(())
-        })
-    };
-    await_advice(true)?;
-    let codes = operator.sh("tidegate cluster doctor -o json | jq -r '.advice[].code' | sort")?;
-    let codes: Vec<_> = codes.lines().collect();
-    assert_eq!(codes, ["BACKUP_MISSING", "ROOT_KEY_ONLINE"]);
+    await_advice(operator, &NEW_CLUSTER_ADVICE)?;
     operator.sh(&guide("Keys")?)?;
-    await_advice(false)
+    await_advice(operator, &["BACKUP_MISSING"])
+}
+
+/// Waits until `doctor` gives exactly this advice.
+fn await_advice(operator: &Operator<'_>, expected: &[&str]) -> anyhow::Result<()> {
+    retry("the advice of doctor", || {
+        let codes =
+            operator.sh("tidegate cluster doctor -o json | jq -r '.advice[].code' | sort")?;
+        anyhow::ensure!(codes.lines().eq(expected.iter().copied()), "{codes}");
+        Ok(())
+    })
 }
 
 #[test]
@@ -84,6 +87,7 @@ fn rendered_manifests_form_a_cluster_and_change_nothing_the_second_time() -> any
             anyhow::Ok((voters, objects))
         };
         let before = state()?;
+        await_advice(operator, &NEW_CLUSTER_ADVICE)?;
         operator.under_traffic(|| {
             // GitOps tools create a deleted Job again.
             for script in [&apply, &format!("kubectl delete jobs --all; {apply}")] {
