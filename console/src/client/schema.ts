@@ -540,6 +540,7 @@ export const OBJECTS = {
   response_template: {
     status: {"kind":"number","description":"The status. By default it is that of the error."},
     body: {"kind":"text","description":"The body. Its expressions can read `#error` and `#parameters`."},
+    escapeValues: {"kind":"flag","default":false,"v2Default":true,"description":"Whether the values of expressions in `body` are escaped for JSON, XML, HTML or a form."},
     propagateErrorKeyToLogs: {"kind":"flag","default":false,"description":"A setting of Gravitee, which has no effect: the log always has the error key."},
   },
   rfc2136: {
