@@ -9,6 +9,7 @@ use tidegate_proto::admin::v1::{
 
 use super::{
     addresses::{self, Addresses},
+    listed_members,
     service::{all, client, find},
     status,
 };
@@ -122,14 +123,15 @@ impl KindClient for Apis {
         for Api { id, name, .. } in all(global).await? {
             let request = GetApiRequest {
                 environment: global.environment.clone(),
-                api: id,
+                api: id.clone(),
             };
             let api = client.get_api(request).await?.into_inner();
             let info = ExportInfo {
                 started: Some(api.state() == ApiState::Started),
                 ..ExportInfo::default()
             };
-            let canonical = documents::read(&api.document)?;
+            let mut canonical = documents::read(&api.document)?;
+            listed_members::add(global, &id, &mut canonical).await?;
             let text = document::export(&canonical, document::DocumentFormat::Native, &info);
             manifests.push((name, text));
         }

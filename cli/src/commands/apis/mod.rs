@@ -4,6 +4,7 @@ mod addresses;
 pub(crate) mod assets;
 pub(crate) mod debug;
 mod kind;
+mod listed_members;
 pub(crate) mod plans;
 pub(crate) mod reviews;
 mod service;

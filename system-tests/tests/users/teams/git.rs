@@ -143,3 +143,26 @@ fn an_empty_environment_is_deleted_with_its_members() -> anyhow::Result<()> {
     }
     admin.fails("environment delete DEFAULT", "cannot be deleted")
 }
+
+#[test]
+fn an_export_keeps_the_members_that_an_api_lists() -> anyhow::Result<()> {
+    let system = start()?;
+    let admin = Caller::admin(&system)?;
+    admin.ok("user create ada --no-password")?;
+    admin.ok("group create testers")?;
+    let listed = "  members: [{sourceId: ada, role: OWNER}]\n  groups: [testers]\n";
+    admin.apply(&api("pay", listed), "")?;
+    let members = admin.members("pay")?;
+    let folder = system.data_dir().join("export").display().to_string();
+    admin.ok(&format!("export --all {folder}"))?;
+    for path in [folder.clone(), format!("{folder}/apis")] {
+        admin.ok(&format!("apply -f {path}"))?;
+        assert_eq!(admin.members("pay")?, members, "{path}");
+    }
+
+    // One request moves the entries from the API to a `Members` manifest.
+    let moved = system.write("moved.yaml", &api("pay", ""))?;
+    admin.ok(&format!("apply -f {moved} -f {folder}/access"))?;
+    assert_eq!(admin.members("pay")?, members);
+    Ok(())
+}

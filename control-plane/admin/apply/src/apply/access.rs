@@ -71,6 +71,10 @@ impl Batch<'_> {
         let manager = self.manager();
         let mut after = dry_run::after(stored, &self.write)?;
         let mut targets = BTreeSet::new();
+        let preconditions = self.write.preconditions.iter();
+        let checked: BTreeSet<_> = preconditions
+            .map(|checked| (checked.kind, checked.id.clone()))
+            .collect();
         for (index, source, document) in manifests {
             let Some(spec) = MembersSpec::read(&document.canonical) else {
                 continue;
@@ -95,6 +99,9 @@ impl Batch<'_> {
                     Err(described_twice("target", &target.to_string()))
                 }
                 Ok(mut declared) => {
+                    // An API of this request may have removed a membership, which then seems not to be stored.
+                    let preconditions = &mut declared.write.preconditions;
+                    preconditions.retain(|own| !checked.contains(&(own.kind, own.id.clone())));
                     dry_run::merge(
                         &mut after,
                         &mut self.write,

@@ -5,7 +5,9 @@ use tidegate_control_admin_core::{
     authorization::{require_api, require_application},
     environment, lookup,
 };
-use tidegate_control_rights::{GROUPS, Member, Membership, Principal, Target, User, role};
+use tidegate_control_rights::{
+    Declaration, GROUPS, Member, Membership, Principal, Target, User, role,
+};
 use tidegate_model::{
     Violation,
     access::{MEMBER_NAME_BYTES_MAX, PRIMARY_OWNER, ROLE_NAME_BYTES_MAX, Scope, check_access_name},
@@ -124,6 +126,7 @@ pub(super) fn render(
         roles: membership.roles.iter().cloned().collect(),
         confined_by: membership.confined_by.iter().cloned().collect(),
         is_mapped: membership.is_mapped,
+        is_in_definition: membership.declared_in == Some(Declaration::Api),
     })
 }
 
