@@ -151,7 +151,8 @@ impl Secrets {
         secrets
     }
 
-    /// Adds the values of headers, attributes and properties whose names may mean a secret, such as `X-Backend-Key`.
+    /// Adds the values of headers, attributes and properties whose names may mean a secret, such as `X-Backend-Key`, and
+    /// the texts that contain a secret.
     fn add_entries(&mut self, value: &Value) {
         match value {
             Value::Array(items) => items.iter().for_each(|item| self.add_entries(item)),
@@ -171,6 +172,9 @@ impl Secrets {
                 }
                 fields.values().for_each(|field| self.add_entries(field));
             }
+            Value::String(text) if is_url_with_secret(text) || compares_with_secret(text) => {
+                self.0.insert(ptr::from_ref(value));
+            }
             _ => {}
         }
     }
@@ -178,6 +182,46 @@ impl Secrets {
     fn contains(&self, value: &Value) -> bool {
         self.0.contains(&ptr::from_ref(value))
     }
+}
+
+/// Returns whether a URL has a literal password, or a literal value in a parameter such as `apikey`.
+fn is_url_with_secret(text: &str) -> bool {
+    let Some((_, address)) = text
+        .split_once("://")
+        .filter(|(scheme, _)| !scheme.contains([' ', '"']))
+    else {
+        return false;
+    };
+    let authority = address.split('/').next().unwrap_or_default();
+    let user = authority.rsplit_once('@').map(|(user, _)| user);
+    let password = user.and_then(|user| user.split_once(':'));
+    let query = address.split_once('?').map_or("", |(_, query)| query);
+    let parameters = query.split('&').filter_map(|pair| pair.split_once('='));
+    let secrets = parameters.filter(|(name, _)| SecretName::Likely.matches(name));
+    secrets
+        .chain(password)
+        .any(|(_, value)| is_plain_text(value))
+}
+
+/// Returns whether an expression compares a header or a parameter such as `X-Token` with a literal.
+fn compares_with_secret(text: &str) -> bool {
+    if !text.starts_with(['{', '#']) {
+        return false;
+    }
+    // Every other piece is a literal.
+    let pieces: Vec<_> = text.split('\'').skip(1).collect();
+    pieces
+        .array_windows()
+        .step_by(2)
+        .any(|[name, between, literal]| {
+            let is_comparison = ["==", "!=", "equals("]
+                .iter()
+                .any(|operator| between.trim_end().ends_with(operator));
+            is_comparison
+                && !between.contains('#')
+                && !literal.is_empty()
+                && SecretName::Certain.matches(name)
+        })
 }
 
 fn is_hidden(secret: &SecretValue<'_>) -> bool {
@@ -279,6 +323,29 @@ mod tests {
                 .map(|violation| violation.path)
                 .collect();
             assert_eq!(paths, [path]);
+        }
+    }
+
+    #[test]
+    fn a_secret_in_a_url_or_a_condition_is_masked() {
+        for (text, is_masked) in [
+            ("https://a.test/v1?lang=en&apikey=hush", true),
+            ("https://a.test/hook?access_token=hush", true),
+            ("https://ada:hush@a.test/", true),
+            ("{#request.headers['X-Token'][0] != 'hush'}", true),
+            ("#request.params['api_key'][0].equals('hush')", true),
+            ("https://a.test/v1?lang=en", false),
+            ("https://a.test/v1?apikey={#secrets.get('/env/A')}", false),
+            ("{#request.headers['X-Token'][0] != ''}", false),
+            (
+                "{#request.headers['X-Token'] == null || #request.method == 'GET'}",
+                false,
+            ),
+            ("{#request.headers['X-Role'][0] == 'guest'}", false),
+        ] {
+            let mut document = json!({"flows": [{"request": [{"condition": text}]}]});
+            mask(Kind::Api, &mut document);
+            assert_eq!(!violations(&document).is_empty(), is_masked, "{text}");
         }
     }
 
