@@ -286,6 +286,12 @@ test("the pages of an API keep its short forms short", async ({ page, system }) 
   await expect(dialog).toContainText("The API is still open without a key");
   await expectAccessible(page);
   await button(page, "Add plan").click();
+  await expect(dialog).toBeHidden();
+  await button(page, "Deploy").click();
+  await expect(dialog.getByRole("button", { name: "Deploy" })).toBeDisabled();
+  await dialog.getByLabel("Keep every path open").check();
+  await expect(dialog.getByRole("button", { name: "Deploy" })).toBeEnabled();
+  await dialog.getByRole("button", { name: "Cancel" }).click();
   await page.getByRole("link", { name: "Keys" }).click();
   await field(page, "Quota").fill("5000");
   await page.getByRole("link", { name: "All plans" }).click();

@@ -7,10 +7,12 @@ import { useNavigate } from "react-router";
 import { useRead, useWrite } from "@/client/calls";
 import { errorKey } from "@/client/errors";
 import { describeNotice } from "@/client/notices";
+import { listAt, textAt } from "@/editor/json";
 import { ImpactDialog } from "@/screens/impact/dialogs";
 import { noticesOf, type Preview, UNCACHED } from "@/screens/impact/preview";
 import { useUrlState } from "@/ui/paths";
 import { type ApiContext, useApiPath } from "../context";
+import { implicitlyOpenPlan } from "../plans/states";
 import { enteredStrategy, isShownAtInputs, StrategyInputs, useDefaultStrategy } from "../rollout/StrategyInputs";
 import { deniedChange, deniedDeployment } from "./release";
 import { DRAFT, useSeenVersion, VersionDiff } from "./versions";
@@ -63,6 +65,8 @@ export function DeployDialog(context: ApiContext): ReactNode {
   const isServed = seen.state === ApiState.STARTED && seen.deploymentNumber > 0n;
   const mode = (isServed && (choice ?? (defaults && "waves"))) || "all";
   const write = mode === "waves" ? { ...start, error: isShownAtInputs(start.error) ? null : start.error } : deploy;
+  const openPlan = implicitlyOpenPlan(listAt(context.draft.stored.document, "plans"));
+  const [keepsOpen, setKeepsOpen] = useState(false);
   const submit = (values: FormData) => {
     const request = { api: seen.id, ifMatch: seen.etag, force: values.has("force"), ...annotation(values) };
     if (mode === "waves") start.mutate({ ...request, strategy: enteredStrategy(values) });
@@ -75,7 +79,7 @@ export function DeployDialog(context: ApiContext): ReactNode {
       action="Deploy"
       preview={preview}
       write={write}
-      isDisabled={Boolean(denied || notice)}
+      isDisabled={Boolean(denied || notice || (openPlan && !keepsOpen))}
       onClose={close}
       onSubmit={submit}
       version={seen.etag}
@@ -86,6 +90,14 @@ export function DeployDialog(context: ApiContext): ReactNode {
         </>
       }
     >
+      {openPlan && (
+        <Checkbox
+          label={`Keep every path open without credentials, through the plan ${textAt(openPlan, "name")}`}
+          description="Otherwise close that plan first, or give it public paths."
+          checked={keepsOpen}
+          onChange={(event) => setKeepsOpen(event.currentTarget.checked)}
+        />
+      )}
       <Annotation />
       {isServed && (
         <Radio.Group

@@ -43,6 +43,13 @@ export function isOpen(plan: Json): boolean {
   return securityOf(plan) === "key-less" && hasAllPaths && !textAt(plan, "selectionRule");
 }
 
+/** Returns a keyless plan that serves every path beside a plan with credentials, although its `paths` do not say so. */
+export function implicitlyOpenPlan(plans: Json[]): Json | undefined {
+  const served = plans.filter(isServed);
+  const isGuarded = served.map(securityOf).some((type) => type && type !== "key-less");
+  return isGuarded ? served.find((plan) => isOpen(plan) && listAt(plan, "paths").length === 0) : undefined;
+}
+
 export function PlanStatus({ plan }: { plan: Json | undefined }): ReactNode {
   const [tone, label] = STAGES[stageOf(plan)] ?? ["off", stageOf(plan)];
   return <Status tone={tone}>{label}</Status>;
