@@ -1,6 +1,8 @@
 //! `remove`: deletes fields and elements.
+//!
+//! Unlike in JOLT, a name that meets a list applies to each of its items.
 
-use std::borrow::Cow;
+use std::{borrow::Cow, sync::Arc};
 
 use serde_json::Value;
 
@@ -19,8 +21,10 @@ pub(crate) struct Remove(Vec<Node>);
 #[derive(Debug)]
 struct Node {
     keys: Vec<Key>,
+    /// Whether the keys are [names](is_name). Otherwise none of them is.
+    has_names: bool,
     /// Nested removals; `None` removes the whole value.
-    children: Option<Vec<Node>>,
+    children: Option<Arc<[Node]>>,
 }
 
 impl Remove {
@@ -33,7 +37,7 @@ impl Remove {
         mut document: Value,
         budget: &mut Budget,
     ) -> Result<Value, TransformError> {
-        remove(&mut document, &self.0, budget)?;
+        remove(&mut document, &self.0, Applied::All, budget)?;
         Ok(document)
     }
 }
@@ -45,27 +49,48 @@ fn compile_nodes(spec: &Value, path: &str) -> Result<Vec<Node>, CompileError> {
     let mut nodes = Vec::with_capacity(fields.len());
     for (text, value) in fields {
         let path = format!("{path}.{text}");
-        let keys = alternatives(text)
-            .into_iter()
-            .map(|text| match Key::parse(text) {
-                Ok(key @ (Key::Literal(_) | Key::Wildcard(_))) => Ok(key),
-                Ok(_) => Err("a name, with stars or not".to_owned()),
-                Err(expected) => Err(expected),
-            });
-        let keys = keys.collect::<Result<_, _>>();
-        let keys =
-            keys.map_err(|expected| CompileError::new(&path, format!("{text:?}"), expected))?;
-        let children = match value {
-            Value::Object(_) => Some(compile_nodes(value, &path)?),
+        let invalid = |expected: String| CompileError::new(&path, format!("{text:?}"), expected);
+        let mut names = Vec::new();
+        let mut others = Vec::new();
+        for alternative in alternatives(text) {
+            let keys = if is_name(alternative) {
+                &mut names
+            } else {
+                &mut others
+            };
+            keys.push(parse_key(alternative).map_err(invalid)?);
+        }
+        let children: Option<Arc<[Node]>> = match value {
+            Value::Object(_) => Some(compile_nodes(value, &path)?.into()),
             Value::String(text) if text.is_empty() => None,
             other => {
                 let expected = "an object, or \"\" for what is removed";
                 return Err(CompileError::new(path, kind(other), expected));
             }
         };
-        nodes.push(Node { keys, children });
+        for (keys, has_names) in [(names, true), (others, false)] {
+            if !keys.is_empty() {
+                nodes.push(Node {
+                    keys,
+                    has_names,
+                    children: children.clone(),
+                });
+            }
+        }
     }
     Ok(nodes)
+}
+
+fn parse_key(text: &str) -> Result<Key, String> {
+    match Key::parse(text)? {
+        key @ (Key::Literal(_) | Key::Wildcard(_)) => Ok(key),
+        _ => Err("a name, with stars or not".to_owned()),
+    }
+}
+
+/// Returns whether a key can match no index of a list.
+fn is_name(text: &str) -> bool {
+    text.contains(|character: char| !character.is_ascii_digit() && character != '*')
 }
 
 /// An empty context: names and wildcards contain no references.
@@ -99,18 +124,41 @@ impl Node {
         match &self.children {
             None => Ok(false),
             Some(children) => {
-                remove(value, children, budget)?;
+                remove(value, children, Applied::All, budget)?;
                 Ok(true)
             }
         }
     }
 }
 
-fn remove(value: &mut Value, nodes: &[Node], budget: &mut Budget) -> Result<(), TransformError> {
-    let mut result = Ok(());
+/// Which keys of a level apply to a value.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Applied {
+    All,
+    /// The value is an item of the list that the other keys have met.
+    Names,
+}
+
+fn remove(
+    value: &mut Value,
+    nodes: &[Node],
+    applied: Applied,
+    budget: &mut Budget,
+) -> Result<(), TransformError> {
+    // A name matches no index, and the other keys do not reach into items.
+    let is_list = value.is_array();
+    let applies = |node: &&Node| {
+        if node.has_names {
+            !is_list
+        } else {
+            applied == Applied::All
+        }
+    };
+    let mut result: Result<(), TransformError> = Ok(());
     let mut keeps = |key: &str, child: &mut Value| {
         nodes
             .iter()
+            .filter(applies)
             .all(|node| match node.keeps(key, child, budget) {
                 Ok(keeps) => keeps,
                 Err(error) => {
@@ -130,5 +178,14 @@ fn remove(value: &mut Value, nodes: &[Node], budget: &mut Budget) -> Result<(), 
         }
         _ => {}
     }
-    result
+    result?;
+    if let Value::Array(items) = value
+        && nodes.iter().any(|node| node.has_names)
+    {
+        for item in items {
+            budget.step(nodes.len())?;
+            remove(item, nodes, Applied::Names, budget)?;
+        }
+    }
+    Ok(())
 }

@@ -211,6 +211,39 @@ fn default_fills_what_is_missing_or_null() {
 }
 
 #[test]
+fn remove_applies_a_name_to_each_item_of_a_list() {
+    for (spec, input, expected) in [
+        (
+            json!({"a": ""}),
+            json!([{"a": 1, "b": 2}, [{"a": 3}], "a"]),
+            json!([{"b": 2}, [{}], "a"]),
+        ),
+        (
+            json!({"a": {"b": ""}}),
+            json!([{"a": [{"b": 1, "c": 2}]}]),
+            json!([{"a": [{"c": 2}]}]),
+        ),
+        (
+            json!({"a-*": ""}),
+            json!([{"a-1": 1, "b": 2}]),
+            json!([{"b": 2}]),
+        ),
+        (
+            json!({"0|a": ""}),
+            json!([1, {"0": 2, "a": 3}, [4]]),
+            json!([{"0": 2}, [4]]),
+        ),
+        (
+            json!({"*": {"a": ""}, "b": ""}),
+            json!([{"a": 1, "b": 2, "c": {"a": 3}}]),
+            json!([{"c": {"a": 3}}]),
+        ),
+    ] {
+        check("remove", &spec, &input, &expected);
+    }
+}
+
+#[test]
 fn remove_deletes_fields_and_elements() {
     check(
         "remove",

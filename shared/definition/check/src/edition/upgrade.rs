@@ -43,7 +43,7 @@ const fn with(policy: &'static str, field: &'static str, behaviour: &'static str
 const REMOVES_VALUE: &str = "it removes the sender's own value, also if it sets none";
 const DENIES_UNKNOWN: &str = "it denies a request that an unlisted private peer forwards";
 
-const STEP_CHANGES: [StepChange; 9] = [
+const STEP_CHANGES: [StepChange; 10] = [
     always(
         "cache",
         "each cookie has its own responses, one with `Set-Cookie` is not stored, and `?cache=` has no effect",
@@ -51,6 +51,10 @@ const STEP_CHANGES: [StepChange; 9] = [
     always("geoip-filtering", DENIES_UNKNOWN),
     always("ip-filtering", DENIES_UNKNOWN),
     with("kafka-transform-headers", "addHeaders", REMOVES_VALUE),
+    always(
+        "json-to-json",
+        "a name in `remove` also applies to each item of a list",
+    ),
     always("oauth2", "a refresh token gets 401"),
     with(
         "resource-filtering",
