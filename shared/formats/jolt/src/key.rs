@@ -151,9 +151,14 @@ pub(crate) fn alternatives(text: &str) -> Vec<&str> {
     if text.starts_with('@') {
         return vec![text];
     }
+    split_special(text, '|')
+}
+
+/// Splits at each unescaped `separator`, which is ASCII.
+pub(crate) fn split_special(text: &str, separator: char) -> Vec<&str> {
     let mut parts = Vec::new();
     let mut rest = text;
-    while let Some(at) = find_special(rest, '|') {
+    while let Some(at) = find_special(rest, separator) {
         parts.push(&rest[..at]);
         rest = &rest[at + 1..];
     }

@@ -1,6 +1,6 @@
 //! `remove`: deletes fields and elements.
 //!
-//! Unlike in JOLT, a name that meets a list applies to each of its items.
+//! Unlike in JOLT, a name that meets a list applies to each of its items, and a key with dots is also a path.
 
 use std::{borrow::Cow, sync::Arc};
 
@@ -9,8 +9,8 @@ use serde_json::Value;
 use crate::{
     error::{CompileError, TransformError},
     json_type::kind,
-    key::{Key, alternatives},
-    limits::Budget,
+    key::{Key, alternatives, split_special},
+    limits::{Budget, SPEC_DEPTH_MAX},
     walk::{Level, WalkContext},
 };
 
@@ -68,6 +68,9 @@ fn compile_nodes(spec: &Value, path: &str) -> Result<Vec<Node>, CompileError> {
                 return Err(CompileError::new(path, kind(other), expected));
             }
         };
+        for alternative in alternatives(text) {
+            nodes.extend(compile_path(alternative, children.clone()));
+        }
         for (keys, has_names) in [(names, true), (others, false)] {
             if !keys.is_empty() {
                 nodes.push(Node {
@@ -79,6 +82,29 @@ fn compile_nodes(spec: &Value, path: &str) -> Result<Vec<Node>, CompileError> {
         }
     }
     Ok(nodes)
+}
+
+/// Compiles `a.b` as `b` inside `a`. Returns `None` unless the key is such a path.
+fn compile_path(text: &str, children: Option<Arc<[Node]>>) -> Option<Node> {
+    let parts = split_special(text, '.');
+    if !(2..=SPEC_DEPTH_MAX).contains(&parts.len()) || parts.contains(&"") {
+        return None;
+    }
+    let level = |part: &str, children: Option<Arc<[Node]>>| {
+        // The next name reaches the items of a list by itself.
+        let part = part.trim_suffix("[*]").trim_suffix("[]");
+        Some(Node {
+            keys: vec![parse_key(part).ok()?],
+            has_names: is_name(part),
+            children,
+        })
+    };
+    let (last, outer) = parts.split_last()?;
+    let mut node = level(last, children)?;
+    for part in outer.iter().rev() {
+        node = level(part, Some(vec![node].into()))?;
+    }
+    Some(node)
 }
 
 fn parse_key(text: &str) -> Result<Key, String> {

@@ -244,6 +244,24 @@ fn remove_applies_a_name_to_each_item_of_a_list() {
 }
 
 #[test]
+fn remove_reads_a_dotted_key_as_a_name_and_as_a_path() {
+    let input = json!({"a": {"b": 1}, "a.b": 2, "c": [{"d": {"e": 3}}]});
+    for (spec, expected) in [
+        (json!({"a.b|c": ""}), json!({"a": {}})),
+        (json!({"a\\.b|c": ""}), json!({"a": {"b": 1}})),
+        (
+            json!({"a*|a": "", "c.d": {"e": ""}}),
+            json!({"c": [{"d": {}}]}),
+        ),
+        (json!({"a*|a|c.*.d.e": ""}), json!({"c": [{"d": {}}]})),
+        (json!({"a*|a|c[*].d": ""}), json!({"c": [{}]})),
+        (json!({"a.|.a|c": ""}), json!({"a": {"b": 1}, "a.b": 2})),
+    ] {
+        check("remove", &spec, &input, &expected);
+    }
+}
+
+#[test]
 fn remove_deletes_fields_and_elements() {
     check(
         "remove",

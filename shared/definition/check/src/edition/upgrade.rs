@@ -53,7 +53,7 @@ const STEP_CHANGES: [StepChange; 10] = [
     with("kafka-transform-headers", "addHeaders", REMOVES_VALUE),
     always(
         "json-to-json",
-        "a name in `remove` also applies to each item of a list",
+        "a name in `remove` also applies to each item of a list, and `a.b` also removes `b` inside `a`",
     ),
     always("oauth2", "a refresh token gets 401"),
     with(
