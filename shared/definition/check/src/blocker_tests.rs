@@ -159,3 +159,42 @@ fn a_rule_reads_only_the_groups_that_its_pattern_has() {
         }
     }
 }
+
+#[test]
+fn a_misspelt_reference_is_no_secret() {
+    for (secret, is_blocked) in [
+        ("secret://files/the-signing-key-of-orders", true),
+        ("vault://secret/the-signing-key-of-orders", true),
+        ("https://id.example.com/.well-known/jwks.json", true),
+        ("#secrets.get('/files/orders:signing-key')", true),
+        ("/etc/tidegate/keys/orders/signing/jwt.pem", true),
+        ("/run/secrets/orders/signing/key/current", true),
+        ("./keys/the-signing-key-of-orders.txt", true),
+        ("/q8Zk3/Jm0vXw1Lr7TtYb2Nc5HdPs9AeUf4GiOo6KxE=", false),
+        ("/q8Zk3/Jm0vXw1Lr7TtYb2Nc5HdPs9AeUf4GiOo6KxEa", false),
+        ("#a secret: with more than 32 bytes // of text", false),
+        ("{#secrets.get('/files/orders:signing-key')}", false),
+    ] {
+        let key = json!({"signature": "HMAC_HS256", "resolverParameter": secret});
+        let users = json!({"users": [{"username": "ada", "password": secret}]});
+        for (pointer, value) in [
+            (
+                "/plans/0/security",
+                json!({"type": "jwt", "configuration": key}),
+            ),
+            (
+                "/resources",
+                json!([{"name": "u", "type": "auth-provider-inline-resource", "configuration": users}]),
+            ),
+        ] {
+            assert_eq!(
+                blockers(pointer, &value).len(),
+                usize::from(is_blocked),
+                "{value}"
+            );
+        }
+    }
+    let key_set = json!({"signature": "HMAC_HS256", "publicKeyResolver": "JWKS_URL", "resolverParameter": "https://id.test/keys"});
+    let security = json!({"type": "jwt", "configuration": key_set});
+    assert_eq!(blockers("/plans/0/security", &security).len(), 0);
+}
