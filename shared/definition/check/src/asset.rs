@@ -5,7 +5,7 @@ use tidegate_model::{Asset, Kind, Notice, Violation};
 use tidegate_policies::secrets::{find_keys, find_secrets, redact_violations};
 
 use crate::{
-    guards, shell_variables,
+    guards, misspelt_fields, shell_variables,
     supported::unprintable_names,
     unresolved::{suppress_unresolved, unresolved},
     unused::UnusedParts,
@@ -38,6 +38,7 @@ pub fn undeployable_asset(document: &Value, asset: &Asset) -> Vec<Violation> {
     };
     reasons.extend(unresolved(document).into_iter().filter(is_executable));
     reasons.extend(shell_variables::undeployable(asset.kind().kind(), document));
+    reasons.extend(misspelt_fields::undeployable(asset.kind().kind(), document));
     reasons.extend(unprintable_names(document));
     let of_guards = guards::of_asset(document, asset, &reasons);
     reasons.extend(of_guards);

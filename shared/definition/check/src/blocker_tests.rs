@@ -198,3 +198,66 @@ fn a_misspelt_reference_is_no_secret() {
     let security = json!({"type": "jwt", "configuration": key_set});
     assert_eq!(blockers("/plans/0/security", &security).len(), 0);
 }
+
+#[test]
+fn an_unknown_field_cannot_hold_a_protection() {
+    let guard = json!([{"policy": "rbac", "configuration": {"roles": ["a"]}}]);
+    for (pointer, value, expected) in [
+        (
+            "/flows/0/requests",
+            guard.clone(),
+            Some("flows[0].requests"),
+        ),
+        ("/flow", json!([{"request": guard}]), Some("flow")),
+        ("/flows/0/requests", json!([{"policy": "latency"}]), None),
+        (
+            "/flows/0/requests",
+            json!([{"policy": "rbac", "enabled": false}]),
+            None,
+        ),
+        (
+            "/flows/0",
+            json!({"enabled": false, "requests": guard}),
+            None,
+        ),
+        ("/plans/0/path", json!(["/health"]), Some("plans[0].path")),
+        (
+            "/plans/0/exceptPath",
+            json!("/admin"),
+            Some("plans[0].exceptPath"),
+        ),
+        (
+            "/plans/0/selection_rule",
+            json!("{#request.method == 'GET'}"),
+            Some("plans[0].selection_rule"),
+        ),
+        ("/plans/0/path", json!([]), None),
+        ("/plans/0/owner", json!("ada"), None),
+    ] {
+        assert_eq!(
+            blockers(pointer, &value),
+            expected.as_slice(),
+            "{pointer} {value}"
+        );
+    }
+}
+
+#[test]
+fn a_plan_without_subscriptions_must_decide_on_the_audience() {
+    for (field, value, is_blocked) in [
+        ("userClaim", json!("sub"), true),
+        ("audiences", json!(["shop"]), false),
+        ("anyAudience", json!(true), false),
+        ("requireSubscription", json!(true), false),
+    ] {
+        let mut configuration = json!({"publicKeyResolver": "JWKS_URL", "resolverParameter": "https://id.test/keys", "requireSubscription": false});
+        configuration[field] = value;
+        let security = json!({"type": "jwt", "configuration": configuration});
+        let expected = is_blocked.then_some("plans[0].security.configuration.audiences");
+        assert_eq!(
+            blockers("/plans/0/security", &security),
+            expected.as_slice(),
+            "{security}"
+        );
+    }
+}

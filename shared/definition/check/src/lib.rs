@@ -36,6 +36,7 @@ mod lint;
 #[cfg(test)]
 mod message_tests;
 mod messages;
+mod misspelt_fields;
 mod never_matching;
 mod open_access;
 mod origins;

@@ -49,6 +49,7 @@ pub fn undeployable(document: &Value, api: &Api) -> Vec<Violation> {
     reasons.extend(origins::undeployable(api));
     reasons.extend(crate::inheritance::undeployable(document));
     reasons.extend(shell_variables::undeployable(Kind::Api, document));
+    reasons.extend(crate::misspelt_fields::undeployable(Kind::Api, document));
     reasons.extend(unprintable_names(document));
     reasons.extend(crate::dynamic_values::property_violations(api));
     if api.id.as_str().starts_with(KEYLESS_API_PREFIX) {

@@ -12,6 +12,11 @@ pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
     let mut blockers: Vec<_> = served_plans(api)
         .filter_map(|(index, plan)| missing_rule(index, plan))
         .collect();
+    // The entrypoint of an MCP API checks the audience for all plans.
+    if api.kind != ApiKind::McpProxy {
+        blockers
+            .extend(served_plans(api).filter_map(|(index, plan)| missing_audience(index, plan)));
+    }
     if api.kind == ApiKind::McpProxy
         && let Some(Ok(mcp)) = api.mcp()
         && mcp.resource.is_none()
@@ -42,6 +47,23 @@ fn missing_rule(index: usize, plan: &Plan) -> Option<Violation> {
         error.value,
         format!("subscriptions, `requiredScopes`, or {}", error.expected),
     ))
+}
+
+/// Without subscriptions, only the audience ties a token to this API.
+fn missing_audience(index: usize, plan: &Plan) -> Option<Violation> {
+    let security = plan.security.as_ref()?;
+    let rule = plan.selection_rule.as_deref().unwrap_or_default();
+    if security.kind != SecurityKind::Jwt || rule.contains("aud") {
+        return None;
+    }
+    let config = JwtConfig::parse(&security.configuration).ok()?;
+    (config.require_subscription == Some(false) && config.ignores_audience()).then(|| {
+        Violation::with_reason(
+            format!("plans[{index}].security.configuration.audiences"),
+            "accepts the tokens that the provider has issued for any other API",
+            "the audiences of this API, or `anyAudience: true`",
+        )
+    })
 }
 
 fn lacks_audiences(plan: &Plan) -> bool {

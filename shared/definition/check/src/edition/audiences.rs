@@ -92,13 +92,16 @@ pub(super) fn remove_confirmations(document: &mut SourceDocument) {
     }
 }
 
-/// With an `issuer`, edges require the field themselves.
+/// With an `issuer`, edges require the field themselves. Without subscriptions, a deployment does.
 fn is_only_confirmed(kind: &str, configuration: &Value) -> bool {
     let mut rest = configuration.clone();
     let removed = rest
         .as_object_mut()
         .and_then(|fields| fields.shift_remove(ANY_AUDIENCE));
-    removed.is_some() && rest.get("issuer").is_none() && ignores_audience(kind, &rest)
+    removed.is_some()
+        && rest.get("issuer").is_none()
+        && rest.get("requireSubscription") != Some(&Value::Bool(false))
+        && ignores_audience(kind, &rest)
 }
 
 fn undecided(canonical: &Value) -> Vec<Position> {

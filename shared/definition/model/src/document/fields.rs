@@ -61,6 +61,25 @@ pub fn unknown_security_settings(document: &Value) -> Vec<Violation> {
     found
 }
 
+/// Calls `visit` with the path and the name of each unknown field that is not empty, and with the object that has it. The
+/// configurations of policies, plans and resources are left out.
+pub fn visit_unknown_fields(
+    document: &Value,
+    shape: Shape,
+    mut visit: impl FnMut(String, &str, &Map<String, Value>),
+) {
+    walk_value(
+        document,
+        shape,
+        "",
+        &mut |path, name, parent, is_declared| {
+            if !is_declared {
+                visit(path, name, parent);
+            }
+        },
+    );
+}
+
 /// Receives the path and the name of a field that nothing reads, the object that has it, and whether the schema declares it.
 type Visitor<'a> = dyn FnMut(String, &str, &Map<String, Value>, bool) + 'a;
 

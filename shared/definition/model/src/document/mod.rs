@@ -26,7 +26,7 @@ mod types;
 mod yaml;
 
 pub use differences::{ANY_TOKEN_TYPE, ignored_schema_keyword};
-pub use fields::unknown_security_settings;
+pub use fields::{unknown_security_settings, visit_unknown_fields};
 pub use formats::{
     entry_key, export, export_application, export_asset, export_for_gravitee, native::API_VERSION,
     recognise,
