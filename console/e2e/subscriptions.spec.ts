@@ -149,7 +149,7 @@ test("a consumer creates an application, subscribes a webhook, and restarts it",
 
 test("asks before a transfer that may lock the client out", async ({ page, system }) => {
   const plan = (name: string) => ({ name, security: { type: "api-key" }, status: "published" });
-  const plans = [plan("Basic"), plan("Gold"), { ...plan("Strict"), selectionRule: "{#request.method == 'PUT'}" }];
+  const plans = [plan("Basic"), plan("Gold"), { ...plan("Strict"), selectionRule: "{#request.host == 'a.test'}" }];
   await system.apply([system.api("tiered", { plans })], "--deploy");
   await system.apply([system.api("tiered", { plans: [...plans, plan("Draft")] })]);
   await system.run("app create tiered-shop");

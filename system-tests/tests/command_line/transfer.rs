@@ -46,8 +46,7 @@ fn a_transfer_reports_what_remains_and_can_be_repeated() -> anyhow::Result<()> {
             .contains("Gold")
     );
 
-    let strict =
-        "    - {name: Strict, security: api-key, selectionRule: \"{#request.method == 'PUT'}\"}\n";
+    let strict = "    - {name: Strict, security: api-key, selectionRule: \"{#request.headers['X-Tier'] != null}\"}\n";
     system.deploy("gold.yaml", &format!("{with_gold}{strict}"))?;
     let transfer = "subscription transfer --api orders --from Gold --to Strict";
     let error = system.fails(&words(transfer))?;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use tidegate_expression::Template;
 use tidegate_model::{
     Api, Notice, NoticeCode, Violation,
     api::{Listener, Plan, PlanMode, PlanPaths, SecurityKind},
@@ -24,9 +25,59 @@ pub(crate) fn check(lint: &mut Lint<'_>) {
 
 /// Lists what only `tidegate/v2` rejects. In Gravitee, a keyless plan beside a protected one is the usual free tier.
 pub(crate) fn violations_of_v2(api: &Api) -> impl Iterator<Item = Violation> {
-    unrestricted_keyless_plans(api).map(|(index, protected)| {
+    let keyless = unrestricted_keyless_plans(api).map(|(index, protected)| {
         let expected = path_choices(api, &api.plans[index]);
         Violation::with_reason(format!("plans[{index}]"), &is_open(protected), expected)
+    });
+    let protected = plans_beside_a_rule(api).map(|(index, ruled)| {
+        let reason = format!(
+            "the plan also serves the requests that the rule of the plan {:?} selects, without that plan's credentials",
+            ruled.name
+        );
+        let expected = "the opposite `selectionRule` or `exceptPaths` to keep this plan from them, or `paths: [/]` to share them";
+        Violation::with_reason(format!("plans[{index}]"), &reason, expected)
+    });
+    keyless.chain(protected)
+}
+
+/// Returns the position of each plan with credentials that does not say which requests it serves, with another whose rule seems
+/// to reserve a path or a method.
+pub(crate) fn plans_beside_a_rule(api: &Api) -> impl Iterator<Item = (usize, &Plan)> {
+    let unrestricted = served_plans(api).filter(|(_, plan)| {
+        !plan.has_security(SecurityKind::KeyLess)
+            && plan.paths.is_none()
+            && plan.except_paths.is_none()
+            && plan
+                .selection_rule
+                .as_deref()
+                .is_none_or(|rule| rule.trim().is_empty())
+    });
+    // A plan with `paths` has a blocker that names them.
+    let ruled: Vec<&Plan> = served_plans(api)
+        .map(|(_, plan)| plan)
+        .filter(|plan| plan.restricted_paths().is_none() && selects_by_route(plan))
+        .collect();
+    unrestricted.filter_map(move |(index, plan)| {
+        let other = protected_plans_beside(api, plan)
+            .find(|other| ruled.iter().any(|one| one.id == other.id))?;
+        Some((index, other))
+    })
+}
+
+/// Returns whether the plan has a rule that reads only the path or the method.
+fn selects_by_route(plan: &Plan) -> bool {
+    const ROUTE: [&str; 6] = ["method", "path", "paths", "pathInfo", "pathInfos", "uri"];
+    let rule = plan.selection_rule.as_deref().unwrap_or_default().trim();
+    let source = if rule.starts_with('#') {
+        format!("{{{rule}}}")
+    } else {
+        rule.to_owned()
+    };
+    Template::compile(&source).is_ok_and(|template| {
+        template.mentions("request")
+            && template.variables().all(|(variable, property)| {
+                variable == "request" && property.is_some_and(|name| ROUTE.contains(&name))
+            })
     })
 }
 

@@ -1,8 +1,10 @@
 //! Errors that must name the spelling which works.
 
+use serde_json::json;
+
 use super::{
-    parse_source,
-    tests::{PROXY, manifest},
+    convert_to_v2, parse_source,
+    tests::{PROXY, api, manifest},
 };
 
 #[track_caller]
@@ -59,4 +61,37 @@ fn the_key_of_a_jwt_under_another_name_names_its_field() {
             );
         }
     }
+}
+
+#[test]
+fn a_rule_on_the_path_or_the_method_needs_a_decision_of_the_other_plans() {
+    let spec = |users: &str, rule: &str| {
+        format!(
+            "{PROXY}, plans: [{{name: Users, security: api-key{users}}}, {{name: Admins, security: api-key, selectionRule: \"{rule}\"}}]"
+        )
+    };
+    for rule in [
+        "{#request.pathInfo.startsWith('/admin')}",
+        "#request.method != 'GET'",
+    ] {
+        assert_names("Api", &spec("", rule), "`paths: [/]`");
+        assert_names("Api", &spec("", rule), "opposite `selectionRule`");
+        api(&spec(", exceptPaths: [/admin]", rule));
+        api(&spec(
+            ", selectionRule: \"{#request.method == 'GET'}\"",
+            rule,
+        ));
+
+        let mut stored = api(&spec(", paths: [/]", rule));
+        stored["plans"][0]
+            .as_object_mut()
+            .unwrap()
+            .shift_remove("paths");
+        let exported = convert_to_v2(
+            json!({"apiVersion": "tidegate/v1", "kind": "Api", "metadata": {"name": "a"}, "spec": stored}),
+        );
+        assert_eq!(exported.rejected, []);
+        assert_eq!(exported.manifest["spec"]["plans"][0]["paths"], json!(["/"]));
+    }
+    api(&spec("", "{#request.headers['X-Tier'][0] == 'gold'}"));
 }

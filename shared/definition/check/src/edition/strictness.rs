@@ -10,11 +10,8 @@ use crate::{api::check, asset::check_asset, limits::VIOLATIONS_MAX, open_access}
 /// Lists everything that keeps a document from being stored as `tidegate/v2`, apart from unknown names.
 pub(super) fn violations(document: &SourceDocument) -> Vec<Violation> {
     let (violations, notices) = findings(document);
-    let is_open = notices
-        .iter()
-        .any(|notice| notice.code == NoticeCode::OpenAccess);
     let mut errors = errors(notices);
-    if is_open
+    if violations.is_empty()
         && let SourceDocument::Api(api) = document
         && let Ok(api) = Api::from_canonical(&api.canonical)
     {

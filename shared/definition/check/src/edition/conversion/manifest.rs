@@ -21,7 +21,7 @@ use crate::{
         shadowed_guards::confirm_open_flows,
         tags::spell_out_tags,
     },
-    open_access::unrestricted_keyless_plans,
+    open_access::{plans_beside_a_rule, unrestricted_keyless_plans},
 };
 
 const API_VERSION: &str = "apiVersion";
@@ -69,13 +69,13 @@ pub fn convert_to_v2(mut manifest: Value) -> Converted {
     }
 }
 
-/// Gives `paths: [/]` to the keyless plans of which `tidegate/v2` asks whether they serve every path.
+/// Gives `paths: [/]` to the plans of which `tidegate/v2` asks whether they serve every path.
 fn confirm_open_paths(manifest: &mut Value) {
     if items_mut(&mut manifest[SPEC], "plans").len() > 1
         && let Ok(SourceDocument::Api(read)) = read_unchecked(manifest.clone())
         && let Ok(api) = Api::from_canonical(&read.canonical)
     {
-        for (index, _) in unrestricted_keyless_plans(&api) {
+        for (index, _) in unrestricted_keyless_plans(&api).chain(plans_beside_a_rule(&api)) {
             if let Some(plan) = items_mut(&mut manifest[SPEC], "plans").get_mut(index) {
                 fill(plan, "paths", ["/"]);
             }
