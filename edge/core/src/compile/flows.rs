@@ -146,7 +146,8 @@ fn safeguard(flow: &Flow, groups: &dyn PolicyGroups) -> Safeguard {
 fn in_mode(mut condition: Condition, mode: ConditionMode, safeguard: Safeguard) -> Condition {
     if mode == ConditionMode::Safe {
         condition.missing_values = MissingValues::TestsAreFalse;
-        condition.is_strict |= safeguard == Safeguard::Withholds;
+        condition.fails_closed = safeguard == Safeguard::Withholds;
+        condition.is_strict |= condition.fails_closed;
     }
     condition
 }

@@ -143,6 +143,7 @@ fn compile_plan(
             rule.effect = tidegate_expression::ConditionEffect::Admits;
             if plan.condition_mode == tidegate_model::api::ConditionMode::Safe {
                 rule.missing_values = tidegate_expression::MissingValues::TestsAreUnknown;
+                rule.fails_closed = true;
             }
             Some(rule.strict(plan.on_expression_error.fails()))
         }

@@ -40,6 +40,7 @@ fn a_condition_with_a_known_result_blocks_only_a_guard() {
         "{#request.pathInfo == '/admin/*'}",
         "{({'PUT', 'delete'}.contains(#request.method))}",
         "{#request.remoteAddress == '10.0.0.0/8'}",
+        "{#response.status == '404'}",
         "{#reqest.method == 'GET'}",
         "{#request.methd == 'GET'}",
         "request.method == 'GET'",

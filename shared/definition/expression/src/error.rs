@@ -97,6 +97,9 @@ pub enum EvalErrorKind {
     /// A method of an object failed.
     #[error("{0}")]
     Method(String),
+    /// A condition that [fails closed](crate::Condition::fails_closed) cannot interpret a value.
+    #[error("{0}")]
+    Undecidable(String),
     /// `#secrets.get` has no value.
     #[error("secret: {0}")]
     Secret(String),
@@ -137,6 +140,12 @@ impl EvalError {
                 | EvalErrorKind::NoProperty { .. }
                 | EvalErrorKind::OutOfRange { .. }
         ) || matches!(&self.kind, EvalErrorKind::WrongType { found, .. } if found.split(" and ").any(|name| name == "null"))
+    }
+
+    /// Returns `true` if the condition might hold for what the value means.
+    #[must_use]
+    pub fn is_undecidable(&self) -> bool {
+        matches!(self.kind, EvalErrorKind::Undecidable(_))
     }
 
     pub(crate) fn is_use_of_null(&self) -> bool {

@@ -156,6 +156,11 @@ pub trait Scope {
     fn missing_values(&self) -> MissingValues {
         MissingValues::Fail
     }
+
+    /// Returns whether the expression is a condition that [fails closed](crate::Condition::fails_closed).
+    fn fails_closed(&self) -> bool {
+        false
+    }
 }
 
 /// What an expression makes of a value that is null, or of an element that a list lacks. In every case `== null`, `!= null`,

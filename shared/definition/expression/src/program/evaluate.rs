@@ -25,6 +25,7 @@ use crate::{
 pub(crate) struct Evaluator<'s> {
     pub(super) scope: &'s dyn Scope,
     missing: MissingValues,
+    pub(super) fails_closed: bool,
     steps_left: u32,
     elements: Vec<Value>,
     has_read_secret: bool,
@@ -44,6 +45,7 @@ impl<'s> Evaluator<'s> {
         Self {
             scope,
             missing: scope.missing_values(),
+            fails_closed: scope.fails_closed(),
             steps_left: STEPS_MAX,
             elements: Vec::new(),
             has_read_secret: false,
@@ -143,6 +145,7 @@ impl<'s> Evaluator<'s> {
         } else if method.is_superlinear(arguments.first()) {
             self.charge(at, BACKTRACKING_STEPS)?;
         }
+        self.check_method_types(at, method.name(), &target, &arguments)?;
         let target = audience::searched(target, method, nodes.1, self.scope);
         let value =
             date_claims::call(method, nodes, &target, &arguments).map_err(at_position(at))?;
@@ -268,6 +271,9 @@ impl<'s> Evaluator<'s> {
                     return self.missing.operator(op).map_err(at_position(at));
                 }
                 self.charge(at, cost(&one))?;
+                if matches!(op, BinaryOp::Equal | BinaryOp::NotEqual) {
+                    self.check_types(at, &one, &other)?;
+                }
                 self.has_missing_operand |= op == BinaryOp::Add
                     && (absence::is_missing(&one) || absence::is_missing(&other));
                 apply(op, &one, &other)
@@ -285,8 +291,8 @@ impl<'s> Evaluator<'s> {
             Ok(value) if value == decisive => Ok(decisive),
             Ok(_) => self.boolean(right),
             Err(error) => {
-                let is_unknown =
-                    self.missing == MissingValues::TestsAreUnknown && error.is_use_of_null();
+                let is_unknown = error.is_undecidable()
+                    || (self.missing == MissingValues::TestsAreUnknown && error.is_use_of_null());
                 if is_unknown && self.boolean(right)? == decisive {
                     Ok(decisive)
                 } else {

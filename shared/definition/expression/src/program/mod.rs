@@ -15,6 +15,7 @@ mod fold;
 #[cfg(test)]
 mod java_tests;
 mod lint;
+mod mixed_types;
 mod no_scope;
 mod node;
 mod operands;

@@ -14,6 +14,8 @@ pub struct Comparison {
     pub key: Option<String>,
     /// The text or whole number that the value is compared with.
     pub literal: String,
+    /// Whether the literal is in quotes.
+    pub is_text: bool,
     /// Whether the value need only begin with the literal.
     pub is_prefix: bool,
 }
@@ -30,6 +32,7 @@ impl Comparison {
     }
 
     fn of(subject: &Expr, literal: &Expr, is_prefix: bool) -> Option<Self> {
+        let is_text = matches!(literal.kind, ExprKind::Text(_));
         let literal = match &literal.kind {
             ExprKind::Text(text) => String::from(&**text),
             ExprKind::Integer(number) => number.to_string(),
@@ -48,6 +51,7 @@ impl Comparison {
             property: property.to_owned(),
             key,
             literal,
+            is_text,
             is_prefix,
         })
     }

@@ -12,6 +12,7 @@ use crate::{
 
 /// A compiled boolean expression: the condition of a flow, a step or a plan.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub struct Condition {
     template: Template,
     path: Option<Arc<str>>,
@@ -23,6 +24,9 @@ pub struct Condition {
     pub effect: ConditionEffect,
     /// Whether its user must fail if it cannot be evaluated, instead of taking it as false.
     pub is_strict: bool,
+    /// Whether a test of a value that it cannot interpret is [undecidable](EvalError::is_undecidable), instead of false.
+    /// With [`MissingValues::TestsAreUnknown`], a condition that depends on such a test does not hold. Otherwise it fails.
+    pub fails_closed: bool,
     /// What it makes of a header, a claim or another value that is missing.
     pub missing_values: MissingValues,
     may_search_audience: bool,
@@ -73,6 +77,7 @@ struct Reading<'s> {
     scope: &'s dyn Scope,
     missing_values: MissingValues,
     is_inside_audience: bool,
+    fails_closed: bool,
 }
 
 impl Scope for Reading<'_> {
@@ -94,6 +99,10 @@ impl Scope for Reading<'_> {
 
     fn missing_values(&self) -> MissingValues {
         self.missing_values
+    }
+
+    fn fails_closed(&self) -> bool {
+        self.fails_closed
     }
 }
 
@@ -140,6 +149,7 @@ impl Condition {
             guard_source: None,
             effect: ConditionEffect::Unknown,
             is_strict: false,
+            fails_closed: false,
             missing_values: MissingValues::Fail,
             may_search_audience: false,
             path_words: PathWords::default(),
@@ -181,6 +191,13 @@ impl Condition {
     #[must_use]
     pub fn holds(&self, scope: &dyn Scope) -> bool {
         self.evaluate(scope).unwrap_or(false)
+    }
+
+    /// Returns `true` if the condition holds, or is [undecidable](EvalError::is_undecidable).
+    #[must_use]
+    pub fn may_hold(&self, scope: &dyn Scope) -> bool {
+        self.evaluate(scope)
+            .unwrap_or_else(|error| error.is_undecidable())
     }
 
     /// Evaluates the condition, returning any error so that it can be logged. A list, such as the
@@ -275,11 +292,12 @@ impl Condition {
             scope,
             missing_values: self.missing_values,
             is_inside_audience,
+            fails_closed: self.fails_closed,
         };
         let value = match self.template.evaluate(&reading) {
             Err(error)
                 if self.missing_values == MissingValues::TestsAreUnknown
-                    && error.is_use_of_null() =>
+                    && (error.is_use_of_null() || error.is_undecidable()) =>
             {
                 return Ok(false);
             }

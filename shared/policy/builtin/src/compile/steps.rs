@@ -295,6 +295,8 @@ fn with_conditions(
     let with_rules = |mut condition: Condition| {
         if accepts_missing {
             condition.missing_values = MissingValues::TestsAreFalse;
+            condition.fails_closed =
+                Safeguard::of_steps(std::slice::from_ref(step), groups) == Safeguard::Withholds;
         }
         condition.strict(rejects_unreadable)
     };

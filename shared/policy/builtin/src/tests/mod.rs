@@ -4,6 +4,7 @@ mod body_guards;
 mod caller_values;
 mod definitions;
 mod environments;
+mod guard_conditions;
 mod kafka_conditions;
 mod kafka_records;
 mod large_bodies;

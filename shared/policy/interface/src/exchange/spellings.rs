@@ -21,10 +21,10 @@ impl Exchange {
         self.any_other_spelling(condition, &|_| true)
     }
 
-    /// Returns whether a condition holds for a spelling of the request other than the one that was sent.
+    /// Returns whether a condition [may hold](Condition::may_hold) for a spelling of the request other than the one that was sent.
     #[must_use]
     pub fn holds_for_other_spelling(&self, condition: &Condition) -> bool {
-        self.any_other_spelling(condition, &|spelling| condition.holds(spelling))
+        self.any_other_spelling(condition, &|spelling| condition.may_hold(spelling))
     }
 
     /// Returns whether a condition [holds](Self::holds) for the request as it was sent, and for each other spelling.

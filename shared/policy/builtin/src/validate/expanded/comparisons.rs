@@ -110,6 +110,10 @@ fn mistake(api: Option<&Api>, comparison: &Comparison) -> Option<Mistake> {
             format!("`#request.remoteAddress` is one address, so it is never {literal:?}"),
             "Use `ip-filtering`, which takes ranges.".to_owned(),
         )),
+        ("response", "status", None) if comparison.is_text => Some((
+            format!("`#response.status` is a number, so it never matches the text {literal:?}"),
+            "Compare it with a number, without quotes.".to_owned(),
+        )),
         ("context", "attributes", Some("plan")) if !comparison.is_prefix => {
             name_of_plan(api?, literal)
         }

@@ -1,0 +1,87 @@
+//! The condition of a guard lets no request pass that it cannot interpret.
+
+use futures::executor::block_on;
+use serde_json::json;
+use tidegate_model::api::{ConditionMode, OnExpressionError, Step};
+use tidegate_policy::{CompileContext, Exchange, Outcome, Phase};
+
+use crate::{
+    compile_steps,
+    routing::shared_policy_group::NoGroups,
+    testing::{exchange, services},
+};
+
+/// Returns the status after a step that denies with 403, with `conditionMode: safe` and with `gravitee`.
+fn statuses(condition: &str, exchange: &Exchange) -> [u16; 2] {
+    [ConditionMode::Safe, ConditionMode::Gravitee].map(|condition_mode| {
+        let step = Step {
+            policy: "policy-interrupt".to_owned(),
+            name: String::new(),
+            description: String::new(),
+            enabled: true,
+            configuration: json!({"statusCode": 403}),
+            condition: Some(format!("{{({condition})}}")),
+            message_condition: None,
+            on_expression_error: OnExpressionError::Fail,
+            condition_mode,
+        };
+        let ctx = CompileContext {
+            phase: Phase::Request,
+            environment: "DEFAULT",
+            api: "shop",
+            files: None,
+            has_strict_conditions: false,
+            is_kafka: false,
+        };
+        let chain = compile_steps(&[step], "steps", &ctx, &NoGroups).unwrap();
+        match block_on(chain.run(Phase::Request, &mut exchange.clone(), &services())) {
+            Outcome::Fail(failure) => failure.status.as_u16(),
+            _ => 200,
+        }
+    })
+}
+
+fn with_body(body: &str) -> Exchange {
+    let mut exchange = exchange();
+    exchange.request.content.set(body.to_owned().into());
+    exchange
+}
+
+fn with_query(query: &str) -> Exchange {
+    let mut exchange = exchange();
+    exchange
+        .request
+        .set_raw_target(format!("/shop/items?{query}").into());
+    exchange
+}
+
+#[test]
+fn a_comparison_fails_if_only_the_types_make_it_false() {
+    for (test, value, expected) in [
+        ("@ == 'guest'", r#"["a", "guest"]"#, [500, 200]),
+        ("@ == 'guest'", r#"{"name": "guest"}"#, [500, 200]),
+        ("@.equals('guest')", r#"["guest"]"#, [500, 200]),
+        ("{'guest', 'b'}.contains(@)", r#"["guest"]"#, [500, 200]),
+        ("@.contains('7')", "[7]", [500, 200]),
+        ("@ == 'false'", "false", [500, 200]),
+        ("@ == true", r#""true""#, [500, 200]),
+        ("!(@ != 7)", r#""7""#, [500, 200]),
+        ("@ == 'guest'", r#"["admin"]"#, [200, 200]),
+        ("@ == 'guest'", "null", [200, 200]),
+        ("@ == 'me'", "7", [200, 200]),
+        ("@ == 7", "7.0", [403, 403]),
+        ("@ == 'false' || @ == false", "false", [403, 403]),
+        ("@ == 'false' || @ == false", "true", [200, 200]),
+    ] {
+        let condition = test.replace('@', "#request.jsonContent.a");
+        let exchange = with_body(&format!(r#"{{"a": {value}}}"#));
+        assert_eq!(statuses(&condition, &exchange), expected, "{test} {value}");
+    }
+    for (query, expected) in [
+        ("debug=true", [500, 200]),
+        ("debug=0&debug=true", [403, 200]),
+    ] {
+        let found = statuses("#request.params['debug'][0] == true", &with_query(query));
+        assert_eq!(found, expected, "{query}");
+    }
+}
