@@ -157,6 +157,12 @@ pub trait Scope {
         MissingValues::Fail
     }
 
+    /// Returns why the value at a path is only a substitute, on which a condition that fails closed must not decide. A scope
+    /// that wraps another forwards this call.
+    fn why_unknown(&self, _variable: &str, _path: &[Segment]) -> Option<&'static str> {
+        None
+    }
+
     /// Returns whether the expression is a condition that [fails closed](crate::Condition::fails_closed).
     fn fails_closed(&self) -> bool {
         false

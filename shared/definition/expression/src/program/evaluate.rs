@@ -342,6 +342,13 @@ impl<'s> Evaluator<'s> {
                 return Err(at_position(at)(EvalErrorKind::NoProperty { name, target }));
             }
         };
+        if self.fails_closed
+            && let Some(cause) = self.scope.why_unknown(variable, segments)
+        {
+            return Err(at_position(at)(EvalErrorKind::Undecidable(
+                cause.to_owned(),
+            )));
+        }
         for (depth, segment) in segments.iter().enumerate().skip(used) {
             let result = match segment {
                 Segment::Key(key) => property(&value, key)

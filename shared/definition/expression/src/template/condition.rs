@@ -101,6 +101,10 @@ impl Scope for Reading<'_> {
         self.missing_values
     }
 
+    fn why_unknown(&self, variable: &str, path: &[Segment]) -> Option<&'static str> {
+        self.scope.why_unknown(variable, path)
+    }
+
     fn fails_closed(&self) -> bool {
         self.fails_closed
     }

@@ -85,3 +85,26 @@ fn a_comparison_fails_if_only_the_types_make_it_false() {
         assert_eq!(found, expected, "{query}");
     }
 }
+
+#[test]
+fn a_body_that_does_not_parse_is_no_missing_value() {
+    let json = "#request.jsonContent.role == 'admin'";
+    let xml = "#request.xmlContent.role == 'admin'";
+    let elsewhere = "#request.jsonContent.role == 'admin' && #request.method == 'PUT'";
+    for (condition, body, expected) in [
+        (json, "role=admin", [500, 200]),
+        (json, "<role>admin</role>", [500, 200]),
+        (xml, r#"{"role": "admin"}"#, [500, 200]),
+        (json, r#"{"role": "admin"}"#, [403, 403]),
+        (json, "{}", [200, 200]),
+        (json, "", [200, 200]),
+        (xml, "", [200, 200]),
+        (elsewhere, "role=admin", [200, 200]),
+    ] {
+        assert_eq!(
+            statuses(condition, &with_body(body)),
+            expected,
+            "{condition} {body}"
+        );
+    }
+}

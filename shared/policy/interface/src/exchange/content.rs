@@ -135,6 +135,17 @@ impl Content {
         }
     }
 
+    /// Returns why the property `name` is empty although there is a body.
+    pub(super) fn why_unknown(&self, name: &str) -> Option<&'static str> {
+        match name {
+            "jsonContent" if self.document().tolerant().is_none() && !self.is_blank() => {
+                Some("the body is not JSON")
+            }
+            "xmlContent" if self.is_invalid_xml() => Some("the body is not XML"),
+            _ => None,
+        }
+    }
+
     /// Returns the document for an expression that reads its field `name`, or all of it.
     fn read_json(&self, name: Option<&str>) -> Option<&Document> {
         let document = self.document().tolerant();

@@ -51,6 +51,13 @@ impl Scope for Exchange {
             .chain(message);
         Some(contents.find(|content| content.is_source_of(text))?)
     }
+
+    fn why_unknown(&self, variable: &str, path: &[Segment]) -> Option<&'static str> {
+        match (variable, path.first()?.as_key()?) {
+            ("request", name) => self.request.content.why_unknown(name),
+            _ => None,
+        }
+    }
 }
 
 fn request(request: &ExchangeRequest, path: &[Segment]) -> Lookup {

@@ -214,6 +214,10 @@ impl Scope for Spelling<'_> {
     fn parsed_body(&self, text: &Text) -> Option<&dyn ParsedBody> {
         self.exchange.parsed_body(text)
     }
+
+    fn why_unknown(&self, variable: &str, path: &[Segment]) -> Option<&'static str> {
+        self.exchange.why_unknown(variable, path)
+    }
 }
 
 fn is_host_header(path: &[Segment]) -> bool {
