@@ -154,3 +154,25 @@ fn steps_flows_and_keyless_plans_stop_the_same_spellings() {
         }
     }
 }
+
+/// Returns the status of a request, if a keyless plan with a safe `rule` precedes a plan for keys.
+fn status_with_rule(rule: &str, headers: &[(&str, &str)]) -> u16 {
+    let upstream = Upstream::echo("a");
+    let mut open = keyless_plan();
+    open["selectionRule"] = json!(rule);
+    open["conditionMode"] = json!("safe");
+    let mut definition = api("api", "/", &[&upstream.url()]);
+    definition["plans"] = json!([open, key_plan("gold")]);
+    let edge = Edge::serving(vec![definition]);
+    send(edge.address, "GET", "/", headers, "").status
+}
+
+#[test]
+fn the_address_of_an_unlisted_proxy_selects_no_plan() {
+    let rule = "{#request.remoteAddress == '127.0.0.1'}";
+    assert_eq!(status_with_rule(rule, &[]), 200);
+    assert_eq!(
+        status_with_rule(rule, &[("x-forwarded-for", "203.0.113.7")]),
+        401
+    );
+}

@@ -108,3 +108,13 @@ fn a_body_that_does_not_parse_is_no_missing_value() {
         );
     }
 }
+
+#[test]
+fn the_address_of_an_unlisted_proxy_decides_nothing() {
+    let condition = "#request.remoteAddress != '127.0.0.1'";
+    let mut exchange = exchange();
+    assert_eq!(statuses(condition, &exchange), [200, 200]);
+    exchange.request.is_client_unknown = true;
+    assert_eq!(statuses(condition, &exchange), [500, 200]);
+    assert!(tidegate_model::api::depends_on_client_values(condition));
+}

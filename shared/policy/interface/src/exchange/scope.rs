@@ -54,6 +54,10 @@ impl Scope for Exchange {
 
     fn why_unknown(&self, variable: &str, path: &[Segment]) -> Option<&'static str> {
         match (variable, path.first()?.as_key()?) {
+            ("request", "remoteAddress") => self
+                .request
+                .is_client_unknown
+                .then_some(ExchangeRequest::UNKNOWN_CLIENT),
             ("request", name) => self.request.content.why_unknown(name),
             _ => None,
         }

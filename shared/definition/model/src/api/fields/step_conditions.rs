@@ -77,6 +77,7 @@ pub fn depends_on_client_values(condition: &str) -> bool {
         ".headers",
         ".params",
         ".pathParams",
+        ".remoteAddress",
         ".ssl",
         ".substring",
     ];
