@@ -176,3 +176,12 @@ fn the_address_of_an_unlisted_proxy_selects_no_plan() {
         401
     );
 }
+
+#[test]
+fn a_keyless_plan_needs_its_rule_to_hold_for_each_value_of_a_header() {
+    let rule = "{#request.headers['X-Role'][0] != 'admin'}";
+    for (second, expected) in [("b", 200), ("admin", 401)] {
+        let headers = [("x-role", "a"), ("x-role", second)];
+        assert_eq!(status_with_rule(rule, &headers), expected, "{second}");
+    }
+}

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use http::HeaderName;
+
 use super::{Template, literals::Literals, path_words::PathWords};
 use crate::{
     error::{CompileError, EvalError, EvalErrorKind},
@@ -249,7 +251,10 @@ impl Condition {
     /// Returns `false` if the condition reads no part of a request that has other spellings.
     #[must_use]
     pub fn depends_on_spelling(&self) -> bool {
-        self.target_use != TargetUse::None || self.compares_host() || self.takes_head_as_get()
+        self.target_use != TargetUse::None
+            || self.compares_host()
+            || self.takes_head_as_get()
+            || !self.repeatable_headers().is_empty()
     }
 
     /// Returns `path_info` without its final slash, unless the condition names the path with it. `prefix` is the start of
@@ -285,6 +290,26 @@ impl Condition {
     #[must_use]
     pub fn takes_last_value(&self) -> bool {
         self.literals.takes_last_value
+    }
+
+    /// Returns the request headers of which each value must be tried as the first. Empty unless the condition fails closed.
+    #[must_use]
+    pub fn repeatable_headers(&self) -> &[HeaderName] {
+        if self.fails_closed {
+            &self.literals.headers
+        } else {
+            &[]
+        }
+    }
+
+    /// Returns the same for query parameters.
+    #[must_use]
+    pub fn repeatable_parameters(&self) -> &[String] {
+        if self.fails_closed {
+            &self.literals.parameters
+        } else {
+            &[]
+        }
     }
 
     fn evaluate_once(

@@ -3,7 +3,11 @@
 //! A reading does not apply if the condition names the spelling that was sent. Otherwise a negated test, such as
 //! `!= '/health/'`, would deny the request that it exempts.
 
-use super::Template;
+use std::collections::BTreeSet;
+
+use http::HeaderName;
+
+use super::{EntryReads, Template};
 
 /// The texts with which a condition may compare the path, the host and the method.
 #[derive(Debug, Default)]
@@ -15,6 +19,10 @@ pub(super) struct Literals {
     pub(super) takes_head_as_get: bool,
     /// Whether it reads query parameters, and does not ask for the second value of one.
     pub(super) takes_last_value: bool,
+    /// The request headers that it may read. Empty if it asks for a second value.
+    pub(super) headers: Box<[HeaderName]>,
+    /// The same for query parameters.
+    pub(super) parameters: Box<[String]>,
 }
 
 impl Literals {
@@ -37,7 +45,13 @@ impl Literals {
             .any(reads);
         let paths = path_texts(source).filter(|text| reads_path && !text.is_empty());
         let hosts = others.iter().copied().filter(|_| reads_host);
+        let headers = entry_names(source, "headers", &others);
         Self {
+            headers: headers
+                .iter()
+                .filter_map(|name| HeaderName::from_bytes(name.as_bytes()).ok())
+                .collect(),
+            parameters: entry_names(source, "params", &others).into_iter().collect(),
             paths: paths.map(Box::from).collect(),
             hosts: hosts.map(Box::from).collect(),
             takes_head_as_get: reads("method") && names("GET") && !names("HEAD"),
@@ -111,6 +125,26 @@ impl Literals {
         }
         (plain != host).then_some(plain)
     }
+}
+
+/// Returns the names that a condition may look up in a `property` of the request, unless it asks for a second value. If it
+/// uses the whole map, as `getFirst` does, that is any of its `texts`.
+fn entry_names(source: &str, property: &str, texts: &[&str]) -> BTreeSet<String> {
+    if source.contains("][1]") {
+        return BTreeSet::new();
+    }
+    let reads = EntryReads::of("request", source);
+    let mut names = BTreeSet::new();
+    for entry in &reads.whole {
+        match entry.as_slice() {
+            [map] if map == property => names.extend(texts.iter().copied().map(str::to_owned)),
+            [map, name, ..] if map == property => {
+                names.insert(name.clone());
+            }
+            _ => {}
+        }
+    }
+    names
 }
 
 /// Returns the texts that begin with a slash, or follow a variable for the path.

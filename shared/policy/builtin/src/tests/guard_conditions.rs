@@ -118,3 +118,34 @@ fn the_address_of_an_unlisted_proxy_decides_nothing() {
     assert_eq!(statuses(condition, &exchange), [500, 200]);
     assert!(tidegate_model::api::depends_on_client_values(condition));
 }
+
+#[test]
+fn each_value_of_a_repeated_header_or_parameter_is_tested() {
+    for (values, expected) in [
+        (&["a", "guest"][..], [403, 200]),
+        (&["a", "guest", "b"][..], [403, 200]),
+        (&["guest", "a"][..], [403, 403]),
+        (&["a", "b"][..], [200, 200]),
+    ] {
+        let mut exchange = exchange();
+        for value in values {
+            exchange
+                .request
+                .headers
+                .append("x-role", value.parse().unwrap());
+        }
+        for read in ["['X-Role'][0]", ".getFirst('X-Role')"] {
+            let condition = format!("#request.headers{read} == 'guest'");
+            assert_eq!(
+                statuses(&condition, &exchange),
+                expected,
+                "{read} {values:?}"
+            );
+        }
+    }
+    let exchange = with_query("role=a&role=guest&role=b");
+    assert_eq!(
+        statuses("#request.params['role'][0] == 'guest'", &exchange),
+        [403, 200]
+    );
+}

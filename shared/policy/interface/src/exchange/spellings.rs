@@ -1,4 +1,4 @@
-//! The other ways in which an endpoint may read the path, the query, the host and the method. Steps that deny access and
+//! The other ways in which an endpoint may read the path, the query, the headers and the method. Steps that deny access and
 //! the selection rules of keyless plans check them all.
 
 use std::iter;
@@ -13,6 +13,12 @@ use super::{Exchange, QueryParameter, scope};
 
 /// A longer query counts as repeating a name, because comparing all pairs would cost more than another evaluation.
 const COMPARED_PARAMETERS_MAX: usize = 8;
+
+/// How many values of one header or parameter are tried as the first, besides the last. Each costs an evaluation.
+const TRIED_VALUES_MAX: usize = 16;
+
+/// The position of the last value, in a list of any length.
+const LAST: usize = usize::MAX;
 
 impl Exchange {
     /// Returns whether an endpoint may read what a condition reads otherwise than it was sent.
@@ -51,24 +57,46 @@ impl Exchange {
             None
         };
         let may_be_get = condition.takes_head_as_get() && request.method == Method::HEAD;
-        let may_be_reversed = condition.takes_last_value() && self.may_repeat_parameter();
+        let count = self.most_values(condition);
+        let tries_last = count > 1 || (condition.takes_last_value() && self.may_repeat_parameter());
+        let positions = || {
+            (0..count.saturating_sub(1).clamp(1, TRIED_VALUES_MAX))
+                .chain(tries_last.then_some(LAST))
+        };
         let choices = |applies: bool| iter::once(false).chain(applies.then_some(true));
         choices(plain_host.is_some()).any(|is_plain| {
             choices(may_be_get).any(|is_get| {
-                choices(may_be_reversed).any(|is_reversed| {
+                positions().any(|position| {
                     let spelling = Spelling {
                         exchange: self,
                         path_info: request.path.info(),
                         is_decoded: false,
                         host: plain_host.as_deref().filter(|_| is_plain),
                         is_get,
-                        is_reversed,
+                        position,
+                        reorders_headers: position > 0
+                            && !condition.repeatable_headers().is_empty(),
                     };
-                    ((is_plain || is_get || is_reversed) && test(&spelling))
+                    ((is_plain || is_get || position > 0) && test(&spelling))
                         || spelling.any_other_target(condition, test)
                 })
             })
         })
+    }
+
+    /// Returns the greatest number of values among the repeatable headers and parameters of a condition.
+    fn most_values(&self, condition: &Condition) -> usize {
+        let request = &self.request;
+        let headers = condition
+            .repeatable_headers()
+            .iter()
+            .map(|name| request.headers.find_all(name).count());
+        let parameters = condition.repeatable_parameters().iter().map(|name| {
+            let sent = request.query.parameters().iter();
+            sent.filter(|parameter| parameter.decoded_name() == name.as_str())
+                .count()
+        });
+        headers.chain(parameters).max().unwrap_or(0)
     }
 
     fn may_repeat_parameter(&self) -> bool {
@@ -98,8 +126,10 @@ struct Spelling<'a> {
     host: Option<&'a str>,
     /// Whether `GET` replaces the method.
     is_get: bool,
-    /// Whether the last value of a query parameter comes first.
-    is_reversed: bool,
+    /// Which value of a query parameter comes first. A shorter list begins with its last.
+    position: usize,
+    /// Whether that also applies to headers.
+    reorders_headers: bool,
 }
 
 impl Spelling<'_> {
@@ -118,7 +148,8 @@ impl Spelling<'_> {
                 is_decoded,
                 host: self.host,
                 is_get: self.is_get,
-                is_reversed: self.is_reversed,
+                position: self.position,
+                reorders_headers: self.reorders_headers,
             })
         };
         let passes_shorter = |path_info: &str, is_decoded: bool| {
@@ -162,13 +193,28 @@ impl Spelling<'_> {
                 parameter.normalized_value()
             }
         };
-        if !self.is_reversed {
-            return scope::params(&self.exchange.request, path, value_of);
+        let lookup = |path: &[Segment]| scope::params(&self.exchange.request, path, value_of);
+        if self.position == 0 {
+            return lookup(path);
         }
-        // Without the index, the lookup returns all values.
-        let to_name = path.get(..2).unwrap_or(path);
-        match scope::params(&self.exchange.request, to_name, value_of) {
-            Lookup::Found { value, used } => Lookup::found(reversed(&value), used),
+        self.reordered(lookup(without_index(path)), ValueMap::new())
+    }
+
+    /// Reorders the values of one header or parameter, or of each in a map. The result of a map is added to `entries`.
+    fn reordered(&self, lookup: Lookup, mut entries: ValueMap) -> Lookup {
+        match lookup {
+            Lookup::Found {
+                value: Value::Map(map),
+                used,
+            } => {
+                for (name, values) in map.iter() {
+                    entries.insert(name.clone(), starting_at(values, self.position));
+                }
+                Lookup::found(entries, used)
+            }
+            Lookup::Found { value, used } => {
+                Lookup::found(starting_at(&value, self.position), used)
+            }
             other => other,
         }
     }
@@ -203,6 +249,10 @@ impl Scope for Spelling<'_> {
             Some("headers") if self.host.is_some() && is_host_header(path) => {
                 Lookup::found(Value::list(self.host.map(Value::from)), 2)
             }
+            Some("headers") if self.reorders_headers => {
+                let sent = self.exchange.lookup(variable, without_index(path));
+                self.reordered(sent, ValueMap::ignoring_case())
+            }
             _ => self.exchange.lookup(variable, path),
         }
     }
@@ -224,15 +274,16 @@ fn is_host_header(path: &[Segment]) -> bool {
     matches!(path.get(1), Some(Segment::Key(key)) if key.header() == Some(&HOST))
 }
 
-/// Reverses the values of one parameter, or of each in a map.
-fn reversed(value: &Value) -> Value {
-    match value {
-        Value::List(values) => Value::list(values.iter().rev().cloned()),
-        Value::Map(parameters) => {
-            let entries = parameters.iter();
-            let entries = entries.map(|(name, values)| (name.clone(), reversed(values)));
-            entries.collect::<ValueMap>().into()
-        }
-        other => other.clone(),
-    }
+/// Shortens the path of a header or parameter, so that its lookup returns all values.
+fn without_index(path: &[Segment]) -> &[Segment] {
+    path.get(..2).unwrap_or(path)
+}
+
+/// Rotates a list, so that it begins with the value at `position`, or else with its last.
+fn starting_at(value: &Value, position: usize) -> Value {
+    let Value::List(values) = value else {
+        return value.clone();
+    };
+    let (before, rest) = values.split_at(position.min(values.len().saturating_sub(1)));
+    Value::list(rest.iter().chain(before).cloned())
 }
