@@ -309,3 +309,44 @@ fn a_number_that_would_change_a_guard_or_a_price_is_rejected_in_every_format() {
         assert_eq!(read.is_err(), is_rejected, "{spec}: {read:?}");
     }
 }
+
+#[test]
+fn an_expression_without_braces_blocks_a_guard_and_the_key_of_a_cache() {
+    let user = "#request.headers['X-User'][0]";
+    let rule =
+        |input: &str| json!({"rules": [{"input": input, "constraint": {"type": "NOT_NULL"}}]});
+    let header = |value: &str| json!({"addHeaders": [{"name": "X-Id", "value": value}]});
+    let found = Some(NoticeSeverity::BlockerInGuard);
+    for (policy, configuration, count, severity) in [
+        (
+            "rate-limit",
+            json!({"rate": {"limit": 1, "key": user}}),
+            1,
+            found,
+        ),
+        ("policy-request-validation", rule(user), 1, found),
+        ("policy-request-validation", rule("X-Token"), 1, found),
+        ("policy-request-validation", rule(""), 0, None),
+        (
+            "policy-request-validation",
+            rule(&format!("{{{user}}}")),
+            0,
+            None,
+        ),
+        ("transform-headers", header(user), 0, found),
+        ("transform-headers", header("#api"), 0, None),
+        ("transform-headers", header("#orders.new"), 0, None),
+    ] {
+        let flow = json!({"request": [step(policy, &configuration)]});
+        let (blockers, highest) = verdict(&flow);
+        assert_eq!((blockers.len(), highest), (count, severity), "{flow}");
+    }
+    let cache = step("cache", &json!({"cacheName": "c", "key": user}));
+    let (blockers, _) = verdict(&json!({"request": [cache]}));
+    assert!(
+        blockers
+            .iter()
+            .any(|path| path == "flows[0].request[0].configuration.key"),
+        "{blockers:?}"
+    );
+}

@@ -20,6 +20,8 @@ use crate::{
 
 /// The most blockers of one document.
 const BLOCKERS_MAX: usize = 200;
+/// The policies that cache, each with the field of its key.
+const CACHE_KEYS: [(&str, &str); 2] = [("cache", "key"), ("data-cache", "cacheKey")];
 
 /// The parts of a document that protect an API, and what the checks of policies have found.
 ///
@@ -30,6 +32,8 @@ pub struct Guards {
     steps: Vec<String>,
     /// The paths of the selectors of their flows, and of the security and the selection rules of served plans.
     selections: Vec<String>,
+    /// The paths of the keys of caches, which keep the data of one client from the others.
+    cache_keys: Vec<String>,
     notices: Vec<Notice>,
 }
 
@@ -97,7 +101,11 @@ impl Guards {
             // One ignored option is harmless, but not an ignored list of steps or flows.
             NoticeSeverity::ErrorInV2 => notice.code == NoticeCode::NoEffect && contains_a_step(),
             NoticeSeverity::BlockerInGuard => {
-                let mut parts = self.steps.iter().chain(&self.selections);
+                let mut parts = self
+                    .steps
+                    .iter()
+                    .chain(&self.selections)
+                    .chain(&self.cache_keys);
                 parts.any(|part| is_within(&notice.path, part))
             }
         }
@@ -133,6 +141,11 @@ impl Guards {
 
     fn add_steps(&mut self, steps: &[Step], phase: Phase, path: &str) {
         for (index, step) in steps.iter().enumerate() {
+            let key = CACHE_KEYS
+                .iter()
+                .find(|(policy, _)| step.enabled && step.policy == *policy);
+            self.cache_keys
+                .extend(key.map(|(_, field)| format!("{path}[{index}].configuration.{field}")));
             let Some(policy) = find(&step.policy).filter(|_| step.enabled && is_guard(step)) else {
                 continue;
             };

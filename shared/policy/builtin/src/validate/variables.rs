@@ -1,13 +1,16 @@
-//! Finds expressions that compile but cannot mean what they say: unknown variables and properties, and conditions that are text.
+//! Finds expressions that compile but cannot mean what they say: unknown variables and properties, and expressions that are text.
 
 use serde_json::Value;
 use tidegate_expression::Template;
 use tidegate_model::{
     Notice, NoticeCode,
     lenient::Lenient as _,
+    lenient_structs,
     outline::{Outline, Part},
 };
-use tidegate_policy::Keywords;
+use tidegate_policy::{Keywords, PolicyKind as _};
+
+use crate::validation::request_validation::RequestValidation;
 
 const NOTICES_MAX: usize = 100;
 
@@ -97,6 +100,18 @@ const CONDITIONS: &[&str] = &[
 /// The `contentMediaType` of fields in which `{#` has another meaning.
 const OTHER_LANGUAGES: &[&str] = &["text/x-groovy", "text/javascript", "text/x-freemarker"];
 
+lenient_structs! {
+    /// A step that validates requests.
+    struct ValidationStep<'a> {
+        rules: Vec<ValidationRule<'a>> = "configuration" / "rules",
+    }
+
+    struct ValidationRule<'a> {
+        input: &'a str = "input",
+        parameters: Vec<&'a str> = "constraint" / "parameters",
+    }
+}
+
 /// Returns whether a step's policy has a field in another language.
 fn has_other_language(step: &Value) -> bool {
     let Some(policy) = Part::of(step).policy.and_then(crate::registry::find) else {
@@ -157,9 +172,44 @@ impl Checker {
                 {
                     self.value(field, name, &format!("{path}.{name}"));
                 }
+                if Part::of(value).policy == Some(RequestValidation::NAME) {
+                    self.constant_inputs(value, path);
+                }
             }
             _ => {}
         }
+    }
+
+    /// A blank input may stay: with a condition, it is the usual way to reject requests.
+    fn constant_inputs(&mut self, step: &Value, path: &str) {
+        let is_constant =
+            |text: &str| Template::compile(text).is_ok_and(|template| template.is_literal());
+        for (index, rule) in ValidationStep::of(step).rules.into_iter().enumerate() {
+            if !rule.input.trim().is_empty()
+                && !self.lacks_braces(rule.input)
+                && is_constant(rule.input)
+                && rule.parameters.into_iter().all(is_constant)
+            {
+                let path = format!("{path}.configuration.rules[{index}].input");
+                let message =
+                    "the input is plain text, so the rule has the same result for every request";
+                let remedy = "Write an expression, such as `{#request.headers['X-Token'][0]}`.";
+                self.push(Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy));
+            }
+        }
+    }
+
+    /// Returns whether a text begins by reading a part of a known variable.
+    fn lacks_braces(&self, text: &str) -> bool {
+        text.trim_start()
+            .strip_prefix('#')
+            .is_some_and(|expression| {
+                let mut rests = self
+                    .variables
+                    .iter()
+                    .filter_map(|(name, _)| expression.strip_prefix(*name));
+                rests.any(|rest| rest.starts_with(['.', '[']) || rest.starts_with("?."))
+            })
     }
 
     fn condition(&mut self, text: &str, path: &str) {
@@ -201,8 +251,9 @@ impl Checker {
         let Ok(template) = Template::compile(text) else {
             return;
         };
-        // A filter may lack its braces.
-        let is_bare_filter = path.ends_with(".filter") && text.trim_start().starts_with('#');
+        // A filter or a condition may lack its braces.
+        let is_condition = path.ends_with(".filter") || path.ends_with("Condition");
+        let is_bare_filter = is_condition && text.trim_start().starts_with('#');
         let names_record = |text: &str| {
             ["#message.", "#message?", "#message["]
                 .iter()
@@ -215,6 +266,10 @@ impl Checker {
         {
             let message = "`#message` is plain text here, so all records get the same value; an expression begins with {#, {( or {T(, as in eu-{#message.key}";
             self.add(NoticeCode::NeverMatches, path, message.to_owned());
+        } else if !is_condition && !path.ends_with("].name") && self.lacks_braces(text) {
+            let message = "the value has no braces, so it is plain text and not an expression";
+            let remedy = "Put the expression in braces, as in `{#request.headers['X-User'][0]}`.";
+            self.push(Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy));
         }
         for (variable, property) in template.variables() {
             match self
