@@ -350,3 +350,49 @@ fn an_expression_without_braces_blocks_a_guard_and_the_key_of_a_cache() {
         "{blockers:?}"
     );
 }
+
+#[test]
+fn a_path_is_one_path_and_nothing_else() {
+    for (path, is_blocked) in [
+        ("^/admin", true),
+        ("/admin,/internal", true),
+        ("/admin, /internal", true),
+        ("GET /admin", true),
+        ("/users/<id>/secret", true),
+        ("https://shop.example/admin", true),
+        ("/a,b", false),
+        ("/books:purge", false),
+        ("/my files", false),
+    ] {
+        let selected = json!({"selectors": [{"type": "http", "path": path}], "request": [guard()]});
+        let blacklist = json!({"blacklist": [{"pattern": path}]});
+        let filtered = json!({"request": [step("resource-filtering", &blacklist)]});
+        for flow in [selected, filtered] {
+            assert_eq!(verdict(&flow).0.len(), usize::from(is_blocked), "{flow}");
+        }
+    }
+    for field in ["paths", "exceptPaths"] {
+        let document = changed(&format!("/plans/0/{field}"), json!(["/admin,/internal"]));
+        let blockers = undeployable(&document, &check(&document, &[]).api.unwrap());
+        let paths: Vec<_> = blockers.into_iter().map(|blocker| blocker.path).collect();
+        assert_eq!(paths, [format!("plans[0].{field}")]);
+    }
+}
+
+#[test]
+fn a_selector_is_no_glob() {
+    for (path, is_blocked) in [
+        ("*.php", true),
+        ("/**/*.php", true),
+        ("/**/secret", true),
+        ("/v*/admin", true),
+        ("/backup*.zip", true),
+        ("/users/[^/]+/secret", false),
+        (r"/v\d*/admin", false),
+        ("/(?<area>admin|internal)/.*", false),
+        ("/(.*/)?secret", false),
+    ] {
+        let flow = json!({"selectors": [{"type": "http", "path": path}], "request": [guard()]});
+        assert_eq!(verdict(&flow).0.len(), usize::from(is_blocked), "{flow}");
+    }
+}

@@ -2,7 +2,7 @@
 
 use tidegate_model::{
     Api, Notice, NoticeCode, NoticeSeverity,
-    api::{Cors, Flow, Listener, PathOperator, Selector},
+    api::{Cors, Flow, Listener, PathMistake, PathOperator, Selector},
     field_path,
 };
 
@@ -61,8 +61,8 @@ pub(crate) fn check_selectors(flow: &Flow, path: &str, notices: &mut Vec<Notice>
             && flow.enabled
         {
             let path = format!("{path}.selectors[{index}].path");
-            let found = wildcard_segment(pattern, &path)
-                .or_else(|| file_wildcard(pattern, &path))
+            let found = notation(pattern, &path)
+                .or_else(|| inner_wildcard(pattern, &path))
                 .or_else(|| query(pattern, &path))
                 .or_else(|| final_wildcard(pattern, *path_operator, &path));
             notices.extend(found);
@@ -70,26 +70,54 @@ pub(crate) fn check_selectors(flow: &Flow, path: &str, notices: &mut Vec<Notice>
     }
 }
 
-fn wildcard_segment(pattern: &str, path: &str) -> Option<Notice> {
-    let (start, rest) = pattern
-        .split_once("/*/")
-        .filter(|(_, rest)| !rest.is_empty())?;
-    let message =
-        "the path is a regular expression, in which `/*` stands for slashes and not for a segment";
-    let remedy = format!("Write `{start}/:name/{rest}`.");
-    Some(mistake(path.to_owned(), message, remedy))
+fn notation(pattern: &str, path: &str) -> Option<Notice> {
+    let PathMistake { cause, expected } = PathMistake::of(pattern)?;
+    Some(mistake(
+        path.to_owned(),
+        cause,
+        format!("Write {expected}."),
+    ))
 }
 
-/// After a regular expression such as `/.*`, the same text can match.
-fn file_wildcard(pattern: &str, path: &str) -> Option<Notice> {
-    let (start, rest) = pattern.split_once("/*")?;
-    let ending = rest.trim_start_matches('\\').strip_prefix('.')?;
-    let is_extension = ending.starts_with(|letter: char| letter.is_alphanumeric() || letter == '(');
-    (is_extension && !has_regex_syntax(start)).then(|| {
-        let message =
-            "the path is a regular expression, in which `/*` stands for slashes and not for a name";
-        let remedy = format!(r"Write `{start}/.*\.{ending}`.");
-        mistake(path.to_owned(), message, remedy)
+/// Finds a `*` between plain text and a further segment or an extension.
+fn inner_wildcard(pattern: &str, path: &str) -> Option<Notice> {
+    let rooted = format!("/{}", pattern.trim_start_matches('/'));
+    let mut stars = rooted.match_indices('*');
+    let spelling = stars.find_map(|(position, _)| {
+        let (start, rest) = rooted.split_at(position);
+        wildcard_spelling(start, rest)
+    })?;
+    let message =
+        "the path is a regular expression, in which `*` only repeats the character before it";
+    Some(mistake(
+        path.to_owned(),
+        message,
+        format!("Write `{spelling}`."),
+    ))
+}
+
+/// Returns the regular expression for a path whose `rest` begins with wildcards, unless those can be meant as a repetition.
+fn wildcard_spelling(start: &str, rest: &str) -> Option<String> {
+    let before = start.strip_suffix(|letter: char| letter.is_alphanumeric() || letter == '/')?;
+    // After `/.*`, the same text can match.
+    if before.ends_with('\\') || before.ends_with(".*") || before.ends_with(".+") {
+        return None;
+    }
+    let length = rest
+        .find(|letter: char| letter != '*' && letter != '/')
+        .unwrap_or(rest.len());
+    let wildcards = rest[..length].trim_end_matches('/');
+    let rest = &rest[wildcards.len()..];
+    if let Some(ending) = rest.trim_start_matches('\\').strip_prefix('.') {
+        let is_extension =
+            ending.starts_with(|letter: char| letter.is_alphanumeric() || letter == '(');
+        return is_extension.then(|| format!(r"{start}.*\.{ending}"));
+    }
+    let below = rest.strip_prefix('/').filter(|below| !below.is_empty())?;
+    Some(match (wildcards, start.ends_with('/')) {
+        ("*", true) => format!("{start}:name/{below}"),
+        ("*", false) => format!("{start}[^/]*/{below}"),
+        _ => format!("{start}(.*/)?{below}"),
     })
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use tidegate_expression::Template;
 use tidegate_model::{
     Api, Notice, NoticeCode, Violation,
-    api::{Listener, Plan, PlanMode, PlanPaths, SecurityKind},
+    api::{Listener, PathMistake, Plan, PlanMode, PlanPaths, SecurityKind},
 };
 
 use crate::lint::Lint;
@@ -95,7 +95,7 @@ fn path_choices(api: &Api, keyless: &Plan) -> String {
     format!("the protected paths, as in `exceptPaths: [{protected}]`, or {PUBLIC}")
 }
 
-/// Lists the plans that serve a path which another plan seems to protect, and the exceptions that miss their path.
+/// Lists the plans that serve a path which another plan seems to protect, and the entries that miss their path.
 pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
     let mut blockers = Vec::new();
     for (index, plan) in served_plans(api) {
@@ -116,6 +116,19 @@ pub(crate) fn undeployable(api: &Api) -> Vec<Violation> {
                 &reason,
                 expected,
             ));
+        }
+        for (field, paths) in [("paths", &plan.paths), ("exceptPaths", &plan.except_paths)] {
+            if let Some(mistake) = paths
+                .iter()
+                .flat_map(PlanPaths::iter)
+                .find_map(PathMistake::of)
+            {
+                blockers.push(Violation::with_reason(
+                    format!("plans[{index}].{field}"),
+                    mistake.cause,
+                    mistake.expected,
+                ));
+            }
         }
         let mut excepted = plan.except_paths.iter().flat_map(PlanPaths::iter);
         if let Some((path, rest)) =

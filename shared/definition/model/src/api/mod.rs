@@ -21,6 +21,7 @@ mod llm_model;
 mod mcp;
 mod message;
 mod oauth2_client;
+mod path_notation;
 mod plan;
 mod plan_paths;
 mod property;
@@ -76,6 +77,7 @@ pub use message::{
     jaas_credentials,
 };
 pub use oauth2_client::OAuth2Client;
+pub use path_notation::PathMistake;
 pub use plan::{Plan, PlanMode, PlanSecurity, PlanStatus, SecurityKind};
 pub use plan_paths::PlanPaths;
 pub use property::Property;

@@ -1,6 +1,6 @@
 //! Finds patterns that do not mean what their author expects.
 
-use tidegate_model::{Notice, NoticeCode, NoticeSeverity};
+use tidegate_model::{Notice, NoticeCode, NoticeSeverity, api::PathMistake};
 use tidegate_policy::{Placement, StepReport};
 
 use super::config::ResourceFilteringConfig;
@@ -46,6 +46,8 @@ fn check(pattern: &str, admits: bool, path: &str) -> Option<Notice> {
     } else if pattern.split('{').skip(1).any(is_expression) {
         let message = "an expression in a pattern is not evaluated, and matches only its own text";
         notice(message.to_owned())
+    } else if let Some(PathMistake { cause, expected }) = PathMistake::of(pattern) {
+        notice(cause.to_owned()).with_remedy(format!("Write {expected}."))
     } else if let Some(segment) = pattern.split('/').find(|segment| segment.starts_with(':')) {
         let message = format!("'{segment}' is not a parameter here, and matches only its own text");
         notice(message).with_remedy("Write `*` for one segment, and `**` for several.")
