@@ -55,7 +55,7 @@ pub(crate) fn check(configuration: &Value, schema: &Value, path: &str) -> Findin
             .iter_errors(&configuration)
             .flat_map(|error| explain(&error))
             .filter(|cause| !is_tolerated(schema, &cause.pointer))
-            .map(|cause| violation(&cause, &configuration, path));
+            .map(|cause| violation(&cause, &configuration, schema, path));
         findings.violations.extend(violations);
     }
     findings.notices = ignored_fields(&configuration, schema, path);
@@ -200,7 +200,7 @@ where
     Option::deserialize(deserializer).map(Option::unwrap_or_default)
 }
 
-fn violation(cause: &Cause, configuration: &Value, path: &str) -> Violation {
+fn violation(cause: &Cause, configuration: &Value, schema: &Value, path: &str) -> Violation {
     let field_path = format!("{path}{}", dotted(&cause.pointer));
     if let Problem::Missing(fields) = &cause.problem
         && let [name] = fields.as_slice()
@@ -214,7 +214,34 @@ fn violation(cause: &Cause, configuration: &Value, path: &str) -> Violation {
     let value = configuration
         .pointer(&cause.pointer)
         .unwrap_or(configuration);
-    Violation::new(field_path, value, cause.problem.expected())
+    let expected = spelling(cause, value, schema).unwrap_or_else(|| cause.problem.expected());
+    Violation::new(field_path, value, expected)
+}
+
+/// Returns how to write a JSON document that is given as an object, or a number of bytes that has a unit.
+fn spelling(cause: &Cause, value: &Value, schema: &Value) -> Option<String> {
+    if !matches!(cause.problem, Problem::Type(_)) {
+        return None;
+    }
+    let (_, name) = cause.pointer.rsplit_once('/')?;
+    if let Some(text) = value.as_str() {
+        return bytes(text).map(|count| format!("a number of bytes, as in `{name}: {count}`"));
+    }
+    let field = Keywords::of(schema).property(name)?;
+    (Keywords::of(field).media_type == "application/json")
+        .then(|| format!("JSON as text: write `{name}: |`, and the JSON in the lines below it"))
+}
+
+/// Reads a size such as `10 MB`, whose units are powers of 1024.
+fn bytes(text: &str) -> Option<u64> {
+    let (count, unit) = text.split_at(text.find(|letter: char| !letter.is_ascii_digit())?);
+    let factor: u64 = match unit.trim().to_ascii_lowercase().as_str() {
+        "kb" | "kib" => 1 << 10,
+        "mb" | "mib" => 1 << 20,
+        "gb" | "gib" => 1 << 30,
+        _ => return None,
+    };
+    count.parse::<u64>().ok()?.checked_mul(factor)
 }
 
 /// Turns a JSON pointer into the dotted form: `/a/0/b` into `.a[0].b`.

@@ -115,7 +115,9 @@ impl Names {
             let expected = if registry == Registry::Resources {
                 suggesting("a known type of resource", name, &known)
             } else if find_security(name).is_some() {
-                "a known policy: this name belongs in the `security` of a plan".to_owned()
+                format!(
+                    "a known policy: this name belongs in the `security` of a plan, as in `plans: [{{name: Clients, security: {name}}}]`"
+                )
             } else if let Some(equivalent) = equivalent_of(name) {
                 format!("a known policy (did you mean {equivalent}?)")
             } else {

@@ -95,3 +95,27 @@ fn a_rule_on_the_path_or_the_method_needs_a_decision_of_the_other_plans() {
     }
     api(&spec("", "{#request.headers['X-Tier'][0] == 'gold'}"));
 }
+
+#[test]
+fn a_step_in_another_notation_names_its_spelling() {
+    for (step, spelling) in [
+        (
+            "{policy: json-validation, configuration: {schema: {type: object}}}",
+            "`schema: |`",
+        ),
+        (
+            "{policy: request-content-limit, configuration: {limit: 1KB}}",
+            "`limit: 1024`",
+        ),
+        (
+            "{policy: request-content-limit, configuration: {limit: 10 MiB}}",
+            "`limit: 10485760`",
+        ),
+        (
+            "{policy: api-key}",
+            "`plans: [{name: Clients, security: api-key}]`",
+        ),
+    ] {
+        assert_names("Api", &format!("{PROXY}, request: [{step}]"), spelling);
+    }
+}

@@ -59,7 +59,16 @@ impl Findings<'_> {
             self.condition(condition, &format!("{path}.messageCondition"));
         }
         let Some(policy) = find(&step.policy) else {
-            let reason = if find_security(&step.policy).is_some() {
+            let is_security = find_security(&step.policy).is_some();
+            let remedy = if is_security {
+                format!(
+                    "Remove the step, and give a plan `security: {{type: {}}}`.",
+                    step.policy
+                )
+            } else {
+                "Correct the name, or remove the step.".to_owned()
+            };
+            let reason = if is_security {
                 "kept, but this is a plan security type, not a step"
             } else {
                 "kept, but Tidegate has no such policy"
@@ -75,7 +84,7 @@ impl Findings<'_> {
             let message = format!("'{}'{suggestion}: {message}", step.policy);
             self.notices.push(
                 Notice::new(NoticeCode::Undeployable, format!("{path}.policy"), message)
-                    .with_remedy("Correct the name, or remove the step.")
+                    .with_remedy(remedy)
                     .with_severity(NoticeSeverity::ErrorInV2),
             );
             return;
