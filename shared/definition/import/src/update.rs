@@ -5,7 +5,8 @@ use std::collections::HashMap;
 
 use serde_json::{Value, json};
 use tidegate_model::{
-    Notice, NoticeCode, OpenapiImport, Violation, lenient::Lenient, lenient_structs,
+    Notice, NoticeCode, OpenapiImport, Violation, api::IMPORTED_SCHEMA_START, lenient::Lenient,
+    lenient_structs,
 };
 
 use crate::json::entries;
@@ -28,8 +29,6 @@ const GENERATED: [(&str, &str); 4] = [
     ("policy-interrupt", "Check the parameters"),
     ("policy-assign-attributes", "Choose the topic"),
 ];
-/// The validation of a payload has no name, but its schema begins like this.
-const PAYLOAD_SCHEMA: &str = r#"{"$schema":"http://json-schema.org/draft-07/schema#","anyOf":["#;
 const SPECIFICATION: &str = "OpenAPI Specification";
 
 lenient_structs! {
@@ -332,7 +331,7 @@ impl<'d> Flow<'d> {
 
 impl Step<'_> {
     fn is_generated(&self) -> bool {
-        (self.policy == "json-validation" && self.schema.starts_with(PAYLOAD_SCHEMA))
+        (self.policy == "json-validation" && self.schema.starts_with(IMPORTED_SCHEMA_START))
             || GENERATED.contains(&(self.policy, self.name))
     }
 }

@@ -87,6 +87,7 @@ pub(super) fn read(
     if let Ok(read) = &mut document {
         invalid = merge(invalid, super::audiences::violations(read));
         invalid = merge(invalid, super::shadowed_guards::violations(read));
+        invalid = merge(invalid, super::schema_keywords::violations(read));
         if level < SUPPORTED {
             super::audiences::remove_confirmations(read);
         }

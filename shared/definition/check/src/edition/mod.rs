@@ -27,6 +27,7 @@ mod overrides;
 mod safe_defaults;
 #[cfg(test)]
 mod safe_defaults_tests;
+mod schema_keywords;
 mod shadowed_guards;
 mod short_forms;
 #[cfg(test)]

@@ -119,3 +119,32 @@ fn a_step_in_another_notation_names_its_spelling() {
         assert_names("Api", &format!("{PROXY}, request: [{step}]"), spelling);
     }
 }
+
+#[test]
+fn a_json_schema_has_only_known_keywords() {
+    let spec = |schema: &str| {
+        format!(
+            "{PROXY}, request: [{{policy: json-validation, configuration: {{schema: '{schema}'}}}}]"
+        )
+    };
+    for (schema, spelling) in [
+        (r#"{"require": ["a"]}"#, "`required`"),
+        (
+            r#"{"properties": {"a": {"items": [{"maxlength": 3}]}}}"#,
+            "`maxLength`",
+        ),
+        (
+            r#"{"type": "object", "name": {"type": "string"}}"#,
+            "`name` inside `properties`",
+        ),
+    ] {
+        assert_names("Api", &spec(schema), spelling);
+    }
+    for schema in [
+        r#"{"properties": {"require": {"x-a": {"b": 1}, "nullable": true, "example": {"c": 1}}}}"#,
+        r##"{"items": {"$ref": "#/components/a"}, "components": {"a": {"enum": [{"d": 1}]}}}"##,
+        r#"{"$schema":"http://json-schema.org/draft-07/schema#","anyOf":[{"own":1}],"definitions":{}}"#,
+    ] {
+        api(&spec(schema));
+    }
+}

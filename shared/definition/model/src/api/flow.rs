@@ -73,6 +73,9 @@ pub struct Step {
 const GROUP_REFERENCE: &str = "sharedPolicyGroupId";
 /// The policy of a step that runs the steps of a shared policy group.
 pub const SHARED_POLICY_GROUP: &str = "shared-policy-group-policy";
+/// How the schema of a `json-validation` step begins if an import has generated it.
+pub const IMPORTED_SCHEMA_START: &str =
+    r#"{"$schema":"http://json-schema.org/draft-07/schema#","anyOf":["#;
 
 /// Field names of the phases of a flow.
 pub const PHASE_FIELDS: &[&str] = &[

@@ -48,7 +48,7 @@ pub use endpoint::{
     is_http_connector,
 };
 pub use fields::{POLICY_CONDITIONS, depends_on_client_values};
-pub use flow::{Flow, PHASE_FIELDS, SHARED_POLICY_GROUP, Step};
+pub use flow::{Flow, IMPORTED_SCHEMA_START, PHASE_FIELDS, SHARED_POLICY_GROUP, Step};
 pub use health_check::{
     HTTP_HEALTH_CHECK, HealthCheckConfiguration, HealthCheckRule, TCP_HEALTH_CHECK,
 };
