@@ -78,6 +78,9 @@ pub(super) fn read(
         names.check(spec, shape, "");
     }
     found.extend(overrides::violations(spec));
+    if kind == Kind::Api.manifest_kind() {
+        found.extend(super::members::violations(spec));
+    }
 
     let mut document = with_defaults(manifest, level);
     let mut invalid = document

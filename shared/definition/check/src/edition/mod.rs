@@ -20,6 +20,7 @@ mod inference;
 mod job_tests;
 mod kafka;
 mod manifest;
+mod members;
 mod names;
 mod numbers;
 mod other_names;

@@ -148,3 +148,11 @@ fn a_json_schema_has_only_known_keywords() {
         api(&spec(schema));
     }
 }
+
+#[test]
+fn a_member_of_an_api_names_its_user_in_source_id() {
+    let spec = |member: &str| format!("{PROXY}, members: [{member}]");
+    assert_names("Api", &spec("{user: ada, role: owner}"), "`sourceId: ada`");
+    assert_names("Api", &spec("{group: sales}"), "`groups: [sales]`");
+    api(&spec("{sourceId: ada, role: owner}"));
+}
