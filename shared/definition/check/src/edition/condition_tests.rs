@@ -176,3 +176,11 @@ fn a_guard_can_depend_on_a_token_that_may_be_there() {
         );
     }
 }
+
+#[test]
+fn a_negation_at_the_start_of_the_braces_gets_a_spelling_that_works() {
+    let mut step = guard("true");
+    step["condition"] = json!("{!#request.pathInfo.startsWith('/public')}");
+    let found = errors(&json!([{"request": [step]}]), &json!("api-key"));
+    assert!(found.contains("`{(!#…)}`"), "{found}");
+}

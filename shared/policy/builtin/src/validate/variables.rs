@@ -312,7 +312,7 @@ impl Checker {
 
     fn add_text_condition(&mut self, path: &str, message: &str) {
         let notice = Notice::new(NoticeCode::NeverMatches, path, message);
-        self.push(notice.with_remedy("Write the whole condition as one `{#…}`."));
+        self.push(notice.with_remedy("Write the whole condition as one `{#…}`, or as `{(!#…)}` if it begins with a negation."));
     }
 
     fn push(&mut self, notice: Notice) {
