@@ -101,6 +101,7 @@ fn a_pattern_with_one_meaning_or_under_a_negation_is_accepted() {
     assert_eq!(errors(&json!([{"request": [step]}]), &json!("api-key")), "");
 }
 
+const CLAIMS: &str = "#context.attributes['jwt.claims']";
 const BANNED: &str = "#context.attributes['jwt.claims']['role'] == 'banned'";
 
 fn jwt(extracts_claims: bool) -> Value {
@@ -183,4 +184,60 @@ fn a_negation_at_the_start_of_the_braces_gets_a_spelling_that_works() {
     step["condition"] = json!("{!#request.pathInfo.startsWith('/public')}");
     let found = errors(&json!([{"request": [step]}]), &json!("api-key"));
     assert!(found.contains("`{(!#…)}`"), "{found}");
+}
+
+#[test]
+fn a_search_or_a_wildcard_with_two_meanings_names_both_spellings() {
+    for (condition, one, other) in [
+        (
+            "#request.headers['User-Agent'].contains('curl')",
+            "[0] == 'curl'",
+            "[0].contains('curl')",
+        ),
+        (
+            "#request.params.get('q').contains('drop') == true",
+            "[0] == 'drop'",
+            "[0].contains('drop')",
+        ),
+        (
+            "#request.pathInfo matches '/admin/*'",
+            "'/admin/.*'",
+            "'/admin/{0,}'",
+        ),
+        (
+            "#request.pathInfo matches '/users/*/keys'",
+            "'/users/.*/keys'",
+            "'/users/{0,}/keys'",
+        ),
+        (
+            "!@['scope'].contains('admin')",
+            "`requiredScopes`",
+            ".split(' ').contains('admin')",
+        ),
+        (
+            "@.scp.contains('admin') == false",
+            "`requiredScopes`",
+            ".split(' ').contains('admin')",
+        ),
+    ] {
+        for found in errors_of_condition(&condition.replace('@', CLAIMS), &jwt(true)) {
+            assert!(
+                found.contains(one) && found.contains(other),
+                "{condition}: {found}"
+            );
+        }
+    }
+    for condition in [
+        "!#request.headers['X-Role'].contains('admin')",
+        "#request.headers['User-Agent'][0].contains('curl')",
+        "#request.pathInfo matches '/admin/.*'",
+        "#request.pathInfo matches '/admin/{0,}'",
+        "#request.pathInfo matches '/v[0-9]*'",
+        "@['scope'].contains('banned')",
+        "!@['scope'].split(' ').contains('admin')",
+        "!@['roles'].contains('admin')",
+    ] {
+        let found = errors_of_condition(&condition.replace('@', CLAIMS), &jwt(true));
+        assert_eq!(found, ["", ""], "{condition}");
+    }
 }

@@ -1,6 +1,9 @@
 //! Finds the tests of a condition that are not negated. If one of them is false by mistake, a step is skipped.
 
-use super::comparisons::{member, parse};
+use super::{
+    comparisons::{member, parse},
+    entries::names,
+};
 use crate::syntax::{BinaryOp, Expr, ExprKind, UnaryOp};
 
 /// A test that can only make its condition hold. `!(a != b)` and `a != null` count, and `a != b` and `a == null` do not.
@@ -11,11 +14,40 @@ impl AffirmedTest {
     /// Lists those that `source` combines with logical operators. Returns none unless it is one valid expression.
     #[must_use]
     pub fn of_condition(source: &str) -> Vec<Self> {
+        Self::list(source, false)
+    }
+
+    /// Lists the same for the negation of `source`. If one of these is true by mistake, a step is skipped.
+    #[must_use]
+    pub fn of_negation(source: &str) -> Vec<Self> {
+        Self::list(source, true)
+    }
+
+    fn list(source: &str, is_negated: bool) -> Vec<Self> {
         let mut found = Vec::new();
         if let Some(condition) = parse(source.trim()) {
-            collect(&condition, false, &mut found);
+            collect(&condition, is_negated, &mut found);
         }
         found
+    }
+
+    /// Returns the names that lead to the entry of `#variable` which `contains` searches, and the constant text that it
+    /// looks for. The path of a `#jsonPath` in an entry counts as one more name.
+    #[must_use]
+    pub fn search(&self, variable: &str) -> Option<(Vec<String>, &str)> {
+        let (target, wanted) = search_operands(&self.0)?;
+        let entry = if let ExprKind::Function { name, arguments } = &target.kind
+            && name == "jsonPath"
+            && let [document, path] = arguments.as_slice()
+            && let ExprKind::Text(path) = &path.kind
+        {
+            let mut entry = names(variable, document)?;
+            entry.push(path.as_str().trim_start_matches("$.").to_owned());
+            entry
+        } else {
+            names(variable, target)?
+        };
+        Some((entry, wanted))
     }
 
     /// Returns the constant pattern of a test with `matches`, as an operator or as a method.
@@ -65,7 +97,9 @@ fn collect(expr: &Expr, is_negated: bool, found: &mut Vec<AffirmedTest>) {
         } => {
             let asks_for_equality = (*op == BinaryOp::Equal) != is_negated;
             match (&left.kind, &right.kind) {
-                (_, ExprKind::Bool(wanted)) if matches_operands(left).is_some() => {
+                (_, ExprKind::Bool(wanted))
+                    if matches_operands(left).is_some() || search_operands(left).is_some() =>
+                {
                     return collect(left, asks_for_equality != *wanted, found);
                 }
                 (ExprKind::Null, _) | (_, ExprKind::Null) => !asks_for_equality,
@@ -93,6 +127,23 @@ fn matches_operands(expr: &Expr) -> Option<(&Expr, &Expr)> {
             arguments,
             ..
         } if name == "matches" => Some((&**target, arguments.first()?)),
+        _ => None,
+    }
+}
+
+/// Returns the value and the text of `value.contains('text')`.
+fn search_operands(expr: &Expr) -> Option<(&Expr, &str)> {
+    let ExprKind::Call {
+        target,
+        name,
+        arguments,
+        ..
+    } = &expr.kind
+    else {
+        return None;
+    };
+    match &arguments.first()?.kind {
+        ExprKind::Text(wanted) if name == "contains" => Some((&**target, wanted.as_str())),
         _ => None,
     }
 }

@@ -122,7 +122,8 @@ impl EntryReads {
     }
 }
 
-fn names(variable: &str, expr: &Expr) -> Option<Vec<String>> {
+/// Returns the constant names that lead from `#variable` to the value of `expr`.
+pub(super) fn names(variable: &str, expr: &Expr) -> Option<Vec<String>> {
     let constant = |key: &Expr| match &key.kind {
         ExprKind::Text(text) => Some(text.as_str().to_owned()),
         _ => None,

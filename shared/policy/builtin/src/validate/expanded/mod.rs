@@ -19,6 +19,7 @@ mod record_steps;
 mod renamings;
 mod routes;
 mod rules;
+mod searches;
 mod steps;
 #[cfg(test)]
 mod tests;

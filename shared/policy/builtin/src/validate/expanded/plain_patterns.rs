@@ -1,4 +1,5 @@
-//! Finds the patterns in the conditions of guards that look like a search, although `matches` compares the whole value.
+//! Finds the patterns in the conditions of guards that look like a search or a glob, although `matches` compares the whole
+//! value with a regular expression.
 
 use tidegate_expression::AffirmedTest;
 use tidegate_model::{Notice, NoticeCode, NoticeSeverity};
@@ -10,12 +11,9 @@ use crate::validate::flows::is_guard;
 pub(super) fn check(placed: &PlacedStep<'_>) -> Vec<Notice> {
     let mut notices = Vec::new();
     for (source, path) in conditions(placed) {
-        if let Some(remedy) = AffirmedTest::of_condition(source)
-            .iter()
-            .find_map(spellings)
+        if let Some((message, remedy)) = AffirmedTest::of_condition(source).iter().find_map(mistake)
             && is_guard(placed.step)
         {
-            let message = "`matches` compares the whole value, so the step is skipped for a value that only contains the text";
             notices.push(
                 Notice::new(NoticeCode::NeverMatches, path, message)
                     .with_remedy(remedy)
@@ -24,6 +22,34 @@ pub(super) fn check(placed: &PlacedStep<'_>) -> Vec<Notice> {
         }
     }
     notices
+}
+
+/// Returns what is wrong with a test, and its remedy.
+fn mistake(test: &AffirmedTest) -> Option<(&'static str, String)> {
+    if let Some(remedy) = glob_spellings(test.pattern()?) {
+        let message = "`matches` takes a regular expression, in which `*` only repeats the character before it";
+        return Some((message, remedy));
+    }
+    let message = "`matches` compares the whole value, so the step is skipped for a value that only contains the text";
+    Some((message, spellings(test)?))
+}
+
+/// Names the spellings of both meanings, if the pattern has only words and stars, and no star follows a dot or an escape.
+fn glob_spellings(pattern: &str) -> Option<String> {
+    let pattern = pattern.replace("**", "*");
+    let is_glob = pattern.contains('*')
+        && !pattern.contains(".*")
+        && pattern
+            .split('*')
+            .all(|piece| piece.is_empty() || is_word(piece));
+    is_glob.then(|| {
+        let pattern = pattern.replace('\'', "''");
+        format!(
+            "Write `matches '{}'` for any text in its place, or `matches '{}'` for a repetition.",
+            pattern.replace('*', ".*"),
+            pattern.replace('*', "{0,}")
+        )
+    })
 }
 
 /// Names the spellings of both meanings, if the pattern has only words and is not anchored at both ends.

@@ -16,6 +16,7 @@ use super::{
     record_steps::{self, RecordStep},
     renamings, routes,
     rules::{Rules, wrong_group},
+    searches,
     steps::{self, Owner, PlacedStep, SharedFlows},
     token_attributes, unnamed_callers,
 };
@@ -56,6 +57,7 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         checked.own.warn(routes::in_step(api, placed));
         checked.own.warn(constant_comparisons(Some(api), placed));
         checked.own.warn(plain_patterns::check(placed));
+        checked.own.warn(searches::in_step(placed));
         let reference = placed.step.shared_policy_group();
         match reference.and_then(|name| shared.groups.find(name)) {
             Some(group) => checked.shared.add_group(api, &mut rules, placed, group),
@@ -74,6 +76,7 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
         .retain(|found| !checked.own.undeployable.contains(found));
     checked.own.warn(audience::in_selection_rules(api));
     checked.own.warn(constant_selections(api));
+    checked.own.warn(searches::in_selection_rules(api));
     checked.own.warn(token_attributes::check(api, &steps));
     checked.own.warn(unchecked_methods(&[], &steps, &NoGroups));
     checked.own.warn(llm_plans::check(api, &NoGroups));
@@ -135,6 +138,7 @@ fn warnings(api: Option<&Api>, steps: &[PlacedStep<'_>]) -> Vec<Notice> {
         verdict.warn(audience::in_step(placed));
         verdict.warn(constant_comparisons(api, placed));
         verdict.warn(plain_patterns::check(placed));
+        verdict.warn(searches::in_step(placed));
         verdict.warn(
             api.into_iter()
                 .flat_map(|api| missing_resources(api, placed)),
