@@ -241,3 +241,39 @@ fn a_search_or_a_wildcard_with_two_meanings_names_both_spellings() {
         assert_eq!(found, ["", ""], "{condition}");
     }
 }
+
+#[test]
+fn a_guard_cannot_depend_on_a_misspelt_attribute_of_a_token() {
+    for (name, rest) in [
+        ("jwt.claim", "['role']"),
+        ("jwt.claims.role", ""),
+        ("oauth.clientId", ""),
+    ] {
+        let condition = format!("#context.attributes['{name}']{rest} == 'banned'");
+        for found in errors_of_condition(&condition, &jwt(true)) {
+            assert!(found.contains("['jwt.claims']['role']"), "{name}: {found}");
+        }
+        let attributes = json!([{"name": name, "value": "a"}]);
+        let first = json!({"policy": "policy-assign-attributes", "configuration": {"attributes": attributes}});
+        let flows = json!([{"request": [first, guard(&condition)]}]);
+        assert_eq!(errors(&flows, &jwt(true)), "", "{name}");
+    }
+}
+
+#[test]
+fn a_guard_cannot_read_claims_before_the_step_that_sets_them() {
+    let key = json!("api-key");
+    let verify = json!({"policy": "jwt", "configuration": jwt(true)["configuration"]});
+    let banned = guard(BANNED);
+    let selectors = json!([{"type": "condition", "condition": banned["condition"]}]);
+    for flows in [
+        json!([{"request": [banned, verify]}]),
+        json!([{"request": [banned]}, {"request": [verify]}]),
+        json!([{"selectors": selectors, "request": [verify, guard("true")]}]),
+    ] {
+        let found = errors(&flows, &key);
+        assert!(found.contains("before this condition"), "{flows}: {found}");
+    }
+    let flows = json!([{"request": [verify]}, {"request": [banned]}]);
+    assert_eq!(errors(&flows, &key), "");
+}
