@@ -58,6 +58,16 @@ impl Transformation {
         compiled.collect::<Result<_, _>>().map(Self)
     }
 
+    /// Returns whether it can drop or overwrite a field of a document.
+    #[must_use]
+    pub fn withholds(&self) -> bool {
+        self.0.iter().any(|operation| match operation {
+            Operation::Shift(_) | Operation::Remove(_) => true,
+            Operation::Modify(modify) => modify.overwrites(),
+            Operation::Default(_) | Operation::Cardinality(_) | Operation::Sort => false,
+        })
+    }
+
     /// Transforms a document.
     ///
     /// A `shift` that matches nothing returns null.

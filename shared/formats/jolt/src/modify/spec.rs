@@ -80,6 +80,22 @@ impl Modify {
         walk.children(&self.0)?;
         Ok(walk.document)
     }
+
+    /// Returns whether it can replace a value that is present.
+    pub(crate) fn overwrites(&self) -> bool {
+        self.0.overwrites()
+    }
+}
+
+impl Children {
+    fn overwrites(&self) -> bool {
+        let literal = self.literal.iter().map(|(_, node)| node);
+        let mut nodes = literal.chain(self.patterns.iter().map(|(_, node)| node));
+        nodes.any(|node| {
+            node.mode == Mode::Overwrite
+                || matches!(&node.body, Body::Children(children) if children.overwrites())
+        })
+    }
 }
 
 fn compile_children(spec: &Value, mode: Mode, path: &str) -> Result<Children, CompileError> {

@@ -88,8 +88,8 @@ fn a_response_in_another_data_format_does_not_skip_a_transformation() {
         ("application/x-yaml", 200, true),
         ("text/csv", 201, true),
         ("application/problem+xml", 404, false),
-        ("image/svg+xml", 200, false),
-        ("application/pdf", 200, false),
+        ("image/svg+xml", 200, true),
+        ("application/pdf", 200, true),
     ] {
         let mut exchange = exchange();
         let response = &mut exchange.response;
@@ -106,6 +106,48 @@ fn a_response_in_another_data_format_does_not_skip_a_transformation() {
         );
         let found = (!outcome.is_continue()).then(|| failure(outcome).status.as_u16());
         assert_eq!(found, is_rejected.then_some(406), "{content_type}");
+    }
+}
+
+#[test]
+fn a_step_that_withholds_passes_no_successful_body_of_another_type() {
+    // A body of `None` still streams.
+    for (operation, content_type, body, is_rejected) in [
+        ("remove", Some("text/html"), Some("{}"), true),
+        ("remove", Some("text/javascript"), Some("f({})"), true),
+        ("remove", None, Some("{}"), true),
+        ("remove", Some("application/x-ndjson"), None, true),
+        ("remove", Some("text/event-stream"), None, true),
+        ("shift", Some("text/html"), Some("{}"), true),
+        ("modify-overwrite-beta", Some("text/html"), None, true),
+        ("remove", Some("text/html"), Some(""), false),
+        ("remove", Some("application/json"), Some("{}"), false),
+        ("default", Some("text/html"), Some("{}"), false),
+    ] {
+        let specification = json!([{"operation": operation, "spec": {"salary": ""}}]);
+        let text = serde_json::to_string_pretty(&specification).unwrap();
+        let configuration = json!({"specification": text, "rejectOtherTypes": true});
+        let mut exchange = exchange();
+        let response = &mut exchange.response;
+        response.status = http::StatusCode::OK;
+        response.content = body.map(Bytes::from).into();
+        if let Some(content_type) = content_type {
+            response
+                .headers
+                .insert(CONTENT_TYPE, content_type.parse().unwrap());
+        }
+        let outcome = run(
+            "json-to-json",
+            &configuration,
+            Phase::Response,
+            &mut exchange,
+        );
+        let found = (!outcome.is_continue()).then(|| failure(outcome).status.as_u16());
+        assert_eq!(
+            found,
+            is_rejected.then_some(406),
+            "{operation} {content_type:?}"
+        );
     }
 }
 

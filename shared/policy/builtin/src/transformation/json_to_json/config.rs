@@ -22,8 +22,8 @@ pub struct JsonToJsonConfig {
     #[schemars(extend("x-v2-default" = true, "x-since" = 9))]
     #[schemars(extend("x-applies" = {"with": "specification", "expression": true}))]
     pub escape_values: bool,
-    /// Whether a request body whose `Content-Type` is not JSON, or a successful response in XML, YAML or CSV, is
-    /// rejected. Otherwise it passes unchanged.
+    /// Whether a request body whose `Content-Type` is not JSON, is rejected, and such a successful response if the
+    /// specification drops or overwrites fields. Otherwise they pass unchanged.
     #[serde(default)]
     #[schemars(extend("default" = false, "x-safe-default" = true, "x-since" = 9))]
     pub reject_other_types: Option<bool>,

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use http::{HeaderValue, StatusCode};
+use http::{HeaderValue, Method, StatusCode, header::CONTENT_LENGTH};
 use tidegate_expression::{Escaping, Template};
 use tidegate_jolt::{TransformError, Transformation, limits::WORK_MAX};
 use tidegate_json::{Document, LazyDocument, RoundedNumbers};
@@ -60,8 +60,13 @@ impl PolicyKind for JsonToJson {
                 Specification::Computed(template, escaping)
             }
         };
+        let withholds = match &specification {
+            Specification::Fixed(transformation) => transformation.withholds(),
+            Specification::Computed(..) => true,
+        };
         let policy = JsonToJsonStep {
             specification,
+            withholds,
             sets_content_type: config.override_content_type.unwrap_or(true),
             rejects_other_types: config.reject_other_types == Some(true),
         };
@@ -82,6 +87,8 @@ fn compile(text: &str) -> Result<Transformation, tidegate_jolt::CompileError> {
 #[derive(Debug)]
 struct JsonToJsonStep {
     specification: Specification,
+    /// Whether the specification may drop or overwrite a field.
+    withholds: bool,
     sets_content_type: bool,
     rejects_other_types: bool,
 }
@@ -101,14 +108,17 @@ fn is_json(half: MessageSide, exchange: &Exchange) -> bool {
         })
 }
 
-/// Returns whether a media type is one in which backends offer the same data as in JSON.
-fn is_other_data(content_type: &str) -> bool {
-    let essence = content_type.split(';').next().unwrap_or_default();
-    let essence = essence.trim().to_ascii_lowercase();
-    !essence.starts_with("image/")
-        && ["xml", "yaml", "csv"]
-            .iter()
-            .any(|end| essence.ends_with(end))
+/// Returns whether the response has a body, which may still be streaming.
+fn has_response_body(exchange: &Exchange) -> bool {
+    let response = &exchange.response;
+    match response.content.bytes() {
+        Some(body) => !body.is_empty(),
+        None => {
+            exchange.request.method != Method::HEAD
+                && response.status != StatusCode::NO_CONTENT
+                && response.headers.find_text(&CONTENT_LENGTH) != Some("0")
+        }
+    }
 }
 
 fn not_acceptable() -> Outcome {
@@ -120,25 +130,32 @@ fn not_acceptable() -> Outcome {
 }
 
 impl JsonToJsonStep {
-    /// Whether the client could get a body past the step, by sending or by asking for another type.
-    fn is_rejected(&self, half: MessageSide, exchange: &Exchange) -> bool {
-        if half == MessageSide::Response {
-            return self.rejects_other_types
-                && exchange.message.is_none()
-                && exchange.response.status.is_success()
-                && half.content_type(exchange).is_some_and(is_other_data);
-        }
+    /// Whether a successful response would show what the specification withholds. It needs no buffered body.
+    fn rejects_response(&self, exchange: &Exchange) -> bool {
+        self.rejects_other_types
+            && self.withholds
+            && exchange.message.is_none()
+            && exchange.response.status.is_success()
+            && (!is_json(MessageSide::Response, exchange) || exchange.response.is_stream())
+            && has_response_body(exchange)
+    }
+
+    /// Whether the client could get a body past the step by sending another type.
+    fn rejects_request(&self, exchange: &Exchange) -> bool {
         let has_other_type = || {
             exchange.message.is_none()
                 && media_types(&exchange.request.headers).any(|kind| !kind.contains("json"))
         };
-        self.rejects_other_types && (!is_json(half, exchange) || has_other_type())
+        self.rejects_other_types && (!is_json(MessageSide::Request, exchange) || has_other_type())
     }
 }
 
 impl EitherHalf for JsonToJsonStep {
     fn ignores_body(&self, half: MessageSide, exchange: &Exchange) -> bool {
-        !is_json(half, exchange) && !self.is_rejected(half, exchange)
+        match half {
+            MessageSide::Request => !is_json(half, exchange) && !self.rejects_request(exchange),
+            MessageSide::Response => !is_json(half, exchange) || self.rejects_response(exchange),
+        }
     }
 
     fn run<'a>(
@@ -147,11 +164,16 @@ impl EitherHalf for JsonToJsonStep {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
-        if half.body(exchange).is_some() && self.is_rejected(half, exchange) {
-            return Progress::Done(match half {
-                MessageSide::Request => unsupported_media_type("JSON"),
-                MessageSide::Response => not_acceptable(),
-            });
+        match half {
+            MessageSide::Request
+                if half.body(exchange).is_some() && self.rejects_request(exchange) =>
+            {
+                return Progress::Done(unsupported_media_type("JSON"));
+            }
+            MessageSide::Response if self.rejects_response(exchange) => {
+                return Progress::Done(not_acceptable());
+            }
+            MessageSide::Request | MessageSide::Response => {}
         }
         let Some(body) = half.json_body(exchange).filter(|_| is_json(half, exchange)) else {
             return Progress::CONTINUE;
