@@ -56,9 +56,7 @@ def apis() -> Iterator[Api]:
     requests = [request(body) for body in (GOOD, BAD, BROKEN)]
     lenient = Differs("A body is almost JSON", "status", 200, 400)
     syntax = [request(body) for body in ("", " ", "{'a':1}", '{"a":1,}', '{"a":01}', '{"a":NaN}')]
-    unlabelled = Case(
-        method="POST", body=BAD, differs=[Differs(ROW, "header.content-type", "text/plain", "application/json")]
-    )
+    unlabelled = Case(method="POST", body=BAD, differs=[Differs(ROW, "status", 400, 415)])
     wrapped = Differs(ROW, "body", "Bad Request", '{"message":"Bad Request","http_status_code":400}')
     reordered = request('[{"a":1,"b":2},{"b":2,"a":1}]', Differs("`uniqueItems` in a schema", "status", 200, 400))
     syntax += [Case(), unlabelled, request(f"{GOOD} x", lenient), request(f"\ufeff{GOOD}", lenient)]

@@ -154,8 +154,8 @@ def options() -> dict[str, Variant]:
         "body": (
             validation(rule(FIELD, "MIN", "3") | optional, scope="REQUEST_CONTENT"),
             [
-                Case("", "POST", body="{}"),
-                Case("", "POST", body='{"e": [', differs=wording),
+                Case("", "POST", {"Content-Type": "application/json"}, "{}"),
+                Case("", "POST", {"Content-Type": "application/json"}, '{"e": [', differs=wording),
             ],
         ),
         "messages": (

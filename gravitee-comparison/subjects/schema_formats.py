@@ -82,7 +82,8 @@ STRICTER, LAXER = Differs(ROW, "status", 200, 400), Differs(ROW, "status", 400, 
 
 
 def sending(value: object, *differs: Differs) -> Case:
-    return Case(method="POST", headers={"Accept": "application/json"}, body=json.dumps(value), differs=differs)
+    headers = {"Accept": "application/json", "Content-Type": "application/json"}
+    return Case(method="POST", headers=headers, body=json.dumps(value), differs=differs)
 
 
 def checking(schema: Json, cases: list[Case]) -> Variant:

@@ -80,6 +80,68 @@ fn a_body_of_another_type_is_rejected() {
 }
 
 #[test]
+fn a_valid_body_needs_the_type_of_its_format() {
+    let rule = |input: &str| json!({"rules": [{"input": input, "isRequired": false, "constraint": {"type": "NOT_NULL"}}]});
+    let schema = "<xs:schema xmlns:xs='http://www.w3.org/2001/XMLSchema'><xs:element name='a' type='xs:string'/></xs:schema>";
+    let json = (
+        r#"{"a":"&admin=1&"}"#,
+        "application/hal+json; charset=utf-8",
+    );
+    let xml = ("<a>&amp;admin=1&amp;</a>", "Text/XML");
+    let validation = "policy-request-validation";
+    for (policy, mut configuration, (body, own_type)) in [
+        ("json-validation", json!({"schema": "{}"}), json),
+        ("xml-validation", json!({"xsdSchema": schema}), xml),
+        (validation, rule("{#request.jsonContent.a}"), json),
+        (
+            validation,
+            rule("{#jsonPath(#request.content, '$.a')}"),
+            json,
+        ),
+        (validation, rule("{#request.xmlContent.a}"), xml),
+        (validation, rule("{#xpath(#request.content, '/a')}"), xml),
+    ] {
+        let form = "application/x-www-form-urlencoded";
+        let both = format!("{own_type}, {form}");
+        for (rejects, content_type, status) in [
+            (true, Some(own_type), None),
+            (true, Some(form), Some(415)),
+            (true, Some(both.as_str()), Some(415)),
+            (
+                true,
+                Some("multipart/form-data; boundary=json+xml"),
+                Some(415),
+            ),
+            (true, None, Some(415)),
+            (false, Some(form), None),
+        ] {
+            configuration["rejectOtherTypes"] = json!(rejects);
+            let mut exchange = request(content_type, body);
+            let outcome = run(policy, &configuration, Phase::Request, &mut exchange);
+            let found = (!outcome.is_continue()).then(|| failure(outcome).status.as_u16());
+            assert_eq!(found, status, "{configuration} {content_type:?}");
+        }
+    }
+}
+
+#[test]
+fn a_rule_for_a_header_accepts_a_body_of_any_type() {
+    let rule =
+        json!({"input": "{#request.headers['X-Tenant'][0]}", "constraint": {"type": "NOT_NULL"}});
+    let configuration = json!({"rules": [rule], "rejectOtherTypes": true});
+    let mut exchange = request(Some("text/plain"), "a");
+    assert!(
+        run(
+            "policy-request-validation",
+            &configuration,
+            Phase::Request,
+            &mut exchange
+        )
+        .is_continue()
+    );
+}
+
+#[test]
 fn a_response_in_another_data_format_does_not_skip_a_transformation() {
     let removal = r#"[{"operation": "remove", "spec": {"salary": ""}}]"#;
     let configuration = json!({"specification": removal, "rejectOtherTypes": true});

@@ -26,6 +26,21 @@ pub(crate) fn unsupported_media_type(format: &str) -> Outcome {
     )
 }
 
+/// Whether a request has a body that an endpoint may read as none of `formats`, such as `json`. Some endpoints read a body without a
+/// type as a form.
+pub(crate) fn has_other_type(request: &ExchangeRequest, formats: &[&str]) -> bool {
+    if request.content.bytes().is_none_or(bytes::Bytes::is_empty) {
+        return false;
+    }
+    let is_of_format = |kind: String| {
+        formats.iter().any(|format| kind.contains(*format))
+            && !kind.starts_with("multipart/")
+            && !kind.contains("urlencoded")
+    };
+    let mut types = media_types(&request.headers).peekable();
+    types.peek().is_none() || !types.all(is_of_format)
+}
+
 /// A limit of a configuration: null and numbers below zero mean none.
 pub(crate) fn limit(configured: Option<i64>) -> usize {
     configured

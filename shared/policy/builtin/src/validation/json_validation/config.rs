@@ -19,6 +19,10 @@ pub struct JsonValidationConfig {
     #[serde(default)]
     #[schemars(extend("default" = false, "x-v2-default" = true, "x-since" = 9))]
     pub require_body: Option<bool>,
+    /// Whether a request body whose `Content-Type` is not JSON is rejected. Otherwise it is checked as JSON.
+    #[serde(default)]
+    #[schemars(extend("default" = false, "x-safe-default" = true, "x-since" = 9))]
+    pub reject_other_types: Option<bool>,
     /// Body of the rejection as JSON, with expressions.
     #[serde(default)]
     #[schemars(extend("x-access-neutral" = true))]

@@ -21,6 +21,7 @@ use crate::support::failures::{continue_with_error, offload_failure};
 use crate::support::half::{EitherHalf, MessageSide, WITH_MESSAGES, on_either_half};
 use crate::support::schema_registry::Referenced;
 use crate::validation::json_schema::{self, Schema};
+use crate::validation::threat::{has_other_type, unsupported_media_type};
 
 /// Maximum schema size in bytes.
 const SCHEMA_BYTES_MAX: usize = 1024 * 1024;
@@ -59,6 +60,7 @@ impl PolicyKind for JsonValidation {
             schema: Arc::new(compile_with(&config.schema, &[], Formats::Extended)?),
             error_message,
             requires_body: config.require_body.unwrap_or(false),
+            rejects_other_types: config.reject_other_types == Some(true),
             allows_invalid_responses: config.straight_respond_mode.unwrap_or(false),
         };
         Ok(on_either_half(policy, needs))
@@ -157,6 +159,7 @@ struct Validation {
     schema: Arc<Schema>,
     error_message: Option<Template>,
     requires_body: bool,
+    rejects_other_types: bool,
     allows_invalid_responses: bool,
 }
 
@@ -219,6 +222,13 @@ impl EitherHalf for Validation {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
+        if self.rejects_other_types
+            && half == MessageSide::Request
+            && exchange.message.is_none()
+            && has_other_type(&exchange.request, &["json"])
+        {
+            return Progress::Done(unsupported_media_type("JSON"));
+        }
         let Some(body) = half.json_body(exchange).or_else(|| {
             self.needs_body(half, exchange)
                 .then(|| LazyDocument::new(Bytes::new()))

@@ -21,6 +21,9 @@ pub struct RequestValidationConfig {
     #[serde(deserialize_with = "null_as_default")]
     #[schemars(with = "Option<Vec<ValidationRuleConfig>>")]
     pub rules: Vec<ValidationRuleConfig>,
+    /// Whether a body that an input reads as JSON or XML is rejected if its `Content-Type` is another.
+    #[schemars(extend("default" = false, "x-safe-default" = true, "x-since" = 9))]
+    pub reject_other_types: Option<bool>,
 }
 
 /// When the rules are checked.

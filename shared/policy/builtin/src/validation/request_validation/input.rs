@@ -34,6 +34,25 @@ pub(super) fn evaluate<'t>(
     })
 }
 
+/// Returns the formats, `json` and `xml`, in which an `input` that was compiled from `source` reads the request's body.
+pub(super) fn body_formats(input: &Template, source: &str) -> Vec<&'static str> {
+    let reads = |property: &str| {
+        input
+            .variables()
+            .any(|(variable, first)| variable == "request" && first == Some(property))
+    };
+    [
+        ("json", "jsonContent", "#jsonPath"),
+        ("xml", "xmlContent", "#xpath"),
+    ]
+    .into_iter()
+    .filter(|&(_, property, function)| {
+        reads(property) || (reads("content") && source.contains(function))
+    })
+    .map(|(format, _, _)| format)
+    .collect()
+}
+
 /// The scope of an exchange that notices when `jsonContent` or `xmlContent` is empty only because the body does not parse.
 struct StrictBody<'e> {
     exchange: &'e Exchange,

@@ -13,6 +13,7 @@ use super::{
     constraint::Constraint,
     input,
 };
+use crate::validation::threat::{has_other_type, unsupported_media_type};
 
 /// The `policy-request-validation` policy.
 #[derive(Debug)]
@@ -36,11 +37,15 @@ impl PolicyKind for RequestValidation {
     fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let mut needs = Requirements::NONE;
         let mut rules = Vec::with_capacity(config.rules.len());
+        let mut formats = Vec::new();
         for (index, rule) in config.rules.iter().enumerate() {
             let input = ConfigError::template(format!("rules[{index}].input"), &rule.input)?;
             let constraint =
                 Constraint::compile(&rule.constraint, &format!("rules[{index}].constraint"))?;
             needs |= input.needs() | constraint.needs();
+            if config.reject_other_types == Some(true) {
+                formats.extend(input::body_formats(&input, &rule.input));
+            }
             rules.push(Rule {
                 input,
                 is_required: rule.is_required.unwrap_or(true),
@@ -52,14 +57,18 @@ impl PolicyKind for RequestValidation {
             Some(RequestValidationScope::RequestContent) => needs.request_content = true,
             Some(RequestValidationScope::Response | RequestValidationScope::ResponseContent) => {
                 rules.clear();
+                formats.clear();
                 needs = Requirements::NONE;
             }
         }
+        formats.sort_unstable();
+        formats.dedup();
         let policy = Validation {
             status: config
                 .status
                 .map_or(StatusCode::BAD_REQUEST, |status| status.0),
             rules: rules.into(),
+            formats: formats.into(),
         };
         Ok(Compiled::inline(policy, needs))
     }
@@ -69,6 +78,8 @@ impl PolicyKind for RequestValidation {
 struct Validation {
     status: StatusCode,
     rules: Box<[Rule]>,
+    /// The formats of which a body must have the type; empty if any type will do.
+    formats: Box<[&'static str]>,
 }
 
 #[derive(Debug)]
@@ -98,6 +109,14 @@ struct Report<'r> {
 
 impl InlinePolicy for Validation {
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
+        if !self.formats.is_empty() && has_other_type(&exchange.request, &self.formats) {
+            let names: Vec<_> = self
+                .formats
+                .iter()
+                .map(|format| format.to_ascii_uppercase())
+                .collect();
+            return unsupported_media_type(&names.join(" or "));
+        }
         let check = |exchange: &Exchange| -> Vec<String> {
             self.rules
                 .iter()

@@ -14,6 +14,9 @@ pub struct XmlValidationConfig {
     #[schemars(with = "String")]
     #[schemars(extend("contentMediaType" = "application/xml"))]
     pub xsd_schema: String,
+    /// Whether a body whose `Content-Type` is not XML is rejected. Otherwise it is checked as XML.
+    #[schemars(extend("default" = false, "x-safe-default" = true, "x-since" = 9))]
+    pub reject_other_types: Option<bool>,
     /// Body of the error as XML, with expressions. Default `Bad Request`.
     #[schemars(extend("default" = "Bad Request"))]
     #[schemars(extend("x-access-neutral" = true))]

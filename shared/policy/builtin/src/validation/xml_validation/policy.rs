@@ -15,6 +15,7 @@ use super::config::XmlValidationConfig;
 use crate::support::failures::offload_failure;
 use crate::support::half::MessageSide;
 use crate::support::xml_text::decode;
+use crate::validation::threat::{has_other_type, unsupported_media_type};
 
 /// Error key for an invalid body.
 pub const INVALID_PAYLOAD: &str = "XML_INVALID_PAYLOAD";
@@ -57,6 +58,7 @@ impl PolicyKind for XmlValidation {
         let policy = Validation {
             schema: Arc::new(schema),
             error_message,
+            rejects_other_types: config.reject_other_types == Some(true),
         };
         Ok(Compiled::asynchronous(policy, needs))
     }
@@ -73,6 +75,7 @@ fn line_of(text: &str, position: u64) -> usize {
 struct Validation {
     schema: Arc<Schema>,
     error_message: Option<Template>,
+    rejects_other_types: bool,
 }
 
 fn check(schema: &Schema, body: &[u8], content_type: Option<&str>) -> Result<(), String> {
@@ -86,6 +89,9 @@ impl AsyncPolicy for Validation {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Progress<'a> {
+        if self.rejects_other_types && has_other_type(&exchange.request, &["xml"]) {
+            return Progress::Done(unsupported_media_type("XML"));
+        }
         let half = MessageSide::Request;
         let body = half.body(exchange).cloned().unwrap_or_default();
         let content_type = half.content_type(exchange).map(str::to_owned);
