@@ -116,13 +116,13 @@ fn each_group_of_a_split_has_its_own_responses() {
         .as_array_mut()
         .unwrap()
         .push(canary);
-    definition["trafficSplit"] = json!({"key": "{#request.headers['x-user'][0]}",
+    definition["trafficSplit"] = json!({"key": "{#request.headers['x-bucket'][0]}",
         "groups": [{"name": "default", "weight": 1}, {"name": "canary", "weight": 1}]});
     let edge = Edge::serving(vec![definition]);
     let groups = |path: &str| {
         (0..20)
             .map(|user| {
-                get(edge.address, path, &[("x-user", &user.to_string())])
+                get(edge.address, path, &[("x-bucket", &user.to_string())])
                     .header("x-upstream")
                     .unwrap()
                     .to_owned()

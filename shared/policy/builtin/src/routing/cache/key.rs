@@ -25,6 +25,27 @@ const PLAIN_BYTES_MAX: usize = 1024;
 /// Claims that differ between the tokens of one caller.
 const PER_TOKEN_CLAIMS: [&str; 4] = ["exp", "iat", "jti", "nbf"];
 
+/// Parts of the names of headers that say who the caller is.
+const IDENTITY_PARTS: [&str; 12] = [
+    "account",
+    "client-id",
+    "consumer",
+    "customer",
+    "email",
+    "organisation",
+    "organization",
+    "principal",
+    "subject",
+    "tenant",
+    "user",
+    "workspace",
+];
+
+/// Like [`IDENTITY_PARTS`], but too short to count inside another word.
+const IDENTITY_WORDS: [&str; 9] = [
+    "group", "groups", "org", "orgid", "role", "roles", "sub", "team", "uid",
+];
+
 /// What a key takes from the request when the step runs.
 #[derive(Debug)]
 pub(super) struct Key {
@@ -176,7 +197,7 @@ fn session(request: &ExchangeRequest) -> Option<String> {
     let mut names: Vec<_> = request
         .headers
         .names()
-        .filter(|name| str::from_utf8(name).is_ok_and(|name| SecretName::Possible.matches(name)))
+        .filter(|name| str::from_utf8(name).is_ok_and(identifies_caller))
         .filter_map(|name| HeaderName::from_bytes(name).ok())
         .filter(|name| *name != AUTHORIZATION && *name != SIGNATURE)
         .collect();
@@ -189,6 +210,20 @@ fn session(request: &ExchangeRequest) -> Option<String> {
         }
     }
     (!parts.0.is_empty()).then(|| hashed(&parts.0))
+}
+
+/// Returns whether the name of a header suggests a credential, a user or a tenant.
+fn identifies_caller(name: &str) -> bool {
+    if SecretName::Possible.matches(name) {
+        return true;
+    }
+    let name = name.to_ascii_lowercase();
+    let describes_browser = name.ends_with("user-agent") || name == "sec-fetch-user";
+    !describes_browser
+        && (IDENTITY_PARTS.iter().any(|part| name.contains(*part))
+            || name
+                .split(['-', '_'])
+                .any(|word| IDENTITY_WORDS.contains(&word)))
 }
 
 fn hashed(bytes: &[u8]) -> String {

@@ -163,6 +163,25 @@ fn a_response_to_a_session_serves_only_that_session_unless_it_is_public() {
 }
 
 #[test]
+fn a_header_that_names_a_user_or_a_tenant_keeps_responses_apart() {
+    for (name, expected) in [
+        ("x-user", [1, 1, 0]),
+        ("x-user-id", [1, 1, 0]),
+        ("x-tenant-id", [1, 1, 0]),
+        ("remote-user", [1, 1, 0]),
+        ("x-org-id", [1, 1, 0]),
+        ("x-forwarded-email", [1, 1, 0]),
+        ("user-agent", [1, 0, 0]),
+        ("sec-fetch-user", [1, 0, 0]),
+        ("x-request-uuid", [1, 0, 0]),
+    ] {
+        let cache = Arc::default();
+        let calls = ["ann", "ben", "ann"].map(|value| calls_with(&cache, Some((name, value)), OK));
+        assert_eq!(calls, expected, "{name}");
+    }
+}
+
+#[test]
 fn a_response_that_sets_a_cookie_is_not_stored() {
     const LOGIN: FakeReply =
         FakeReply::Response(200, &[("set-cookie", "session=ada")], "Hello Ada");
