@@ -46,7 +46,7 @@ const DENIES_UNKNOWN: &str = "it denies a request that an unlisted private peer 
 const STEP_CHANGES: [StepChange; 10] = [
     always(
         "cache",
-        "each cookie and header that names a user or a tenant has its own responses, one with `Set-Cookie` is not stored, and `?cache=` has no effect",
+        "each request body, cookie and header that names a user or a tenant has its own responses, one with `Set-Cookie` is not stored, and `?cache=` has no effect",
     ),
     always("geoip-filtering", DENIES_UNKNOWN),
     always("ip-filtering", DENIES_UNKNOWN),

@@ -21,7 +21,7 @@ pub struct CacheConfig {
     /// Name of the cache resource, with expressions. Old definitions leave it out, but without it a step cannot be
     /// deployed.
     pub cache_name: Option<String>,
-    /// Additional cache key besides API, application, method, host, path and query, with
+    /// Additional cache key besides API, application, method, host, path, query and body, with
     /// expressions.
     pub key: Option<String>,
     /// Time to live of a cached response in seconds. Default 600.

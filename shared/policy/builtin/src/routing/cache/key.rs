@@ -6,7 +6,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::{
     HeaderName,
-    header::{ACCEPT, AUTHORIZATION},
+    header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE},
 };
 use tidegate_expression::Value;
 use tidegate_model::SecretName;
@@ -57,6 +57,15 @@ pub(super) struct Key {
     scope: CacheScope,
 }
 
+/// What a key takes from the body that the endpoint would get.
+#[derive(Debug)]
+pub(super) struct BodyKey {
+    /// The language model that the body names.
+    pub(super) model: Option<String>,
+    /// The digest of the body, unless that is empty.
+    pub(super) digest: Option<String>,
+}
+
 impl Key {
     /// `custom` is the value of the option `key`.
     pub(super) fn new(request: &ExchangeRequest, custom: &str, scope: CacheScope) -> Self {
@@ -100,7 +109,7 @@ impl Key {
         &self,
         exchange: &Exchange,
         group: Option<&str>,
-        model: Option<&str>,
+        body: &BodyKey,
     ) -> String {
         let (mut application, mut parts) = ("", Parts::default());
         if self.scope == CacheScope::Application {
@@ -119,7 +128,14 @@ impl Key {
                 }
             }
         }
-        if let Some(model) = model {
+        if let Some(digest) = &body.digest {
+            parts.add("body", digest.as_bytes());
+            let name = CONTENT_TYPE;
+            for content_type in exchange.request.headers.find_all(&name) {
+                parts.add("type", content_type);
+            }
+        }
+        if let Some(model) = &body.model {
             parts.add("model", model.as_bytes());
         }
         // The edge applies these lists only on a miss.
@@ -226,7 +242,8 @@ fn identifies_caller(name: &str) -> bool {
                 .any(|word| IDENTITY_WORDS.contains(&word)))
 }
 
-fn hashed(bytes: &[u8]) -> String {
+/// Returns the SHA-256 digest in Base64.
+pub(super) fn hashed(bytes: &[u8]) -> String {
     URL_SAFE_NO_PAD.encode(digest(&SHA256, bytes))
 }
 

@@ -14,7 +14,7 @@ use tidegate_policy::{
 };
 
 use super::freshness::{Freshness, freshness, is_public};
-use super::key::Key;
+use super::key::{BodyKey, Key, hashed};
 use super::protocols::{cacheable_model, is_stored_route, is_unfit_for_reuse};
 use super::stored::{self, CachedResponse};
 use super::variant::variant;
@@ -40,6 +40,8 @@ pub(super) struct Lookup {
     pub(super) cache: Arc<dyn CacheResource>,
     pub(super) key: Key,
     pub(super) is_model_call: bool,
+    /// Whether the request is cached only if its body is buffered.
+    pub(super) may_have_body: bool,
     pub(super) is_refresh: bool,
     pub(super) rules: Arc<CacheRules>,
 }
@@ -49,9 +51,9 @@ impl Interceptor for Lookup {
         true
     }
 
-    // This makes the edge buffer the body, which names the model, even if `key` does not read it.
+    // This makes the edge buffer a short body, which is part of the key.
     fn repeats_request(&self) -> bool {
-        self.is_model_call
+        self.may_have_body
     }
 
     fn around<'a>(
@@ -64,17 +66,12 @@ impl Interceptor for Lookup {
             if is_stored_route(exchange) {
                 return inner.call(exchange).await;
             }
-            let mut model = None;
-            if self.is_model_call {
-                model = cacheable_model(exchange, services).await;
-                if model.is_none() {
-                    return inner.call(exchange).await;
-                }
-            }
-            let model = model.as_deref();
+            let Some(body) = self.body_key(exchange, services).await else {
+                return inner.call(exchange).await;
+            };
             let key = self
                 .key
-                .complete(exchange, inner.split_group(exchange).as_deref(), model);
+                .complete(exchange, inner.split_group(exchange).as_deref(), &body);
             if !self.is_refresh && self.serve_cached(&key, exchange, services).await {
                 return Ok(());
             }
@@ -82,7 +79,7 @@ impl Interceptor for Lookup {
             let step_headers = std::mem::take(&mut exchange.response.headers);
             let result = inner.call(exchange).await;
             let result = match result {
-                Ok(()) => self.store(model, exchange, services, inner).await,
+                Ok(()) => self.store(&body, exchange, services, inner).await,
                 Err(failure) => Err(failure),
             };
             append_headers(&mut exchange.response.headers, step_headers.into_map());
@@ -92,6 +89,25 @@ impl Interceptor for Lookup {
 }
 
 impl Lookup {
+    /// Returns `None` if the body keeps the request out of the cache, still streams, or the edge is too busy to read it.
+    async fn body_key(&self, exchange: &Exchange, services: &Services) -> Option<BodyKey> {
+        let model = if self.is_model_call {
+            Some(cacheable_model(exchange, services).await?)
+        } else {
+            None
+        };
+        let digest = match exchange.request.content.bytes() {
+            Some(body) if !body.is_empty() => {
+                let effort = CostEstimate::for_bytes(body.len());
+                let hashing = services.run_or_offload(effort, body, |body| hashed(body));
+                Some(hashing.await.ok()?)
+            }
+            None if self.may_have_body => return None,
+            Some(_) | None => None,
+        };
+        Some(BodyKey { model, digest })
+    }
+
     async fn find(&self, key: &str, services: &Services) -> Option<CachedResponse> {
         let found = self.cache.get(key, services).await;
         let found = found.inspect_err(|error| tracing::debug!(%error, "cache lookup failed"));
@@ -130,7 +146,7 @@ impl Lookup {
     /// Stores the endpoint's response if it is cacheable.
     async fn store(
         &self,
-        model: Option<&str>,
+        body: &BodyKey,
         exchange: &mut Exchange,
         services: &Services,
         inner: &mut dyn Invocation,
@@ -141,7 +157,7 @@ impl Lookup {
         // After a failover, another group has responded than the one that was looked up.
         let shared = self
             .key
-            .complete(exchange, inner.split_group(exchange).as_deref(), model);
+            .complete(exchange, inner.split_group(exchange).as_deref(), body);
         let own = self.key.of_session(&shared);
         let entry = Entry {
             cache: Arc::clone(&self.cache),

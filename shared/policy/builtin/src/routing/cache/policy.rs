@@ -19,7 +19,7 @@ use super::{
     config::{CacheConfig, CacheScope},
     key::Key,
     lookup::{CacheRules, Lookup},
-    protocols::{is_cacheable, is_model_call},
+    protocols::{is_cacheable, is_model_call, may_have_body},
 };
 
 const TIME_TO_LIVE_SECONDS: u64 = 600;
@@ -175,6 +175,7 @@ impl CacheStep {
             cache,
             key: Key::new(&exchange.request, custom, self.scope),
             is_model_call: is_model_call(exchange),
+            may_have_body: may_have_body(&exchange.request),
             is_refresh,
             rules: Arc::clone(&self.rules),
         }))

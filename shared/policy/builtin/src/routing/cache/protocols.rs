@@ -1,20 +1,32 @@
 //! The requests and responses that their protocol keeps out of a cache.
 
+use http::header::{CONTENT_ENCODING, CONTENT_LENGTH};
 use tidegate_json::RawObject;
 use tidegate_llm::{ID_SEPARATOR, Route, split_signed_id};
-use tidegate_policy::{AiCall, CostEstimate, Exchange, Services};
+use tidegate_policy::{AiCall, CostEstimate, Exchange, ExchangeRequest, Services};
 
 /// Returns whether a stored response can serve the request. `custom` is the value of the option `key`.
 pub(super) fn is_cacheable(exchange: &Exchange, custom: &str) -> bool {
     let request = &exchange.request;
     match exchange.ai.as_deref() {
         _ if request.is_stream() => false,
-        None => true,
+        // Buffering would decode the body, and reject a coding that only the endpoint knows.
+        None => request.headers.find(&CONTENT_ENCODING).is_none(),
         // All prompts have the same URL.
         Some(AiCall::Llm(_)) => request.method.is_safe() || !custom.is_empty(),
         // A server's response belongs to one message, but the edge may have turned a tool call into a plain GET.
         Some(AiCall::Mcp(call)) => request.method.is_safe() && call.message.tool().is_some(),
     }
+}
+
+/// Returns whether the method or the head of a request allows for a body.
+pub(super) fn may_have_body(request: &ExchangeRequest) -> bool {
+    !request.method.is_safe()
+        || request.has_unsized_body
+        || request
+            .headers
+            .find_text(&CONTENT_LENGTH)
+            .is_some_and(|length| length != "0")
 }
 
 /// Returns whether the request calls a model.

@@ -182,6 +182,38 @@ fn a_header_that_names_a_user_or_a_tenant_keeps_responses_apart() {
 }
 
 #[test]
+fn a_response_serves_only_requests_with_the_same_body() {
+    const FORM: &str = "application/x-www-form-urlencoded";
+    for method in [Method::POST, Method::GET] {
+        let cache = Arc::<FakeCache>::default();
+        let configuration =
+            json!({"cacheName": "responses", "methods": ["GET", "POST"], "scope": "API"});
+        // A body of `None` is too long to be buffered.
+        for (content_type, body, expected) in [
+            (FORM, Some("u=ann"), 1),
+            (FORM, Some("u=ben"), 1),
+            ("text/plain", Some("u=ann"), 1),
+            (FORM, Some(""), 1),
+            (FORM, None, 1),
+            (FORM, None, 1),
+            (FORM, Some("u=ann"), 0),
+            (FORM, Some(""), 0),
+        ] {
+            let mut exchange = with_cache(&cache);
+            let request = &mut exchange.request;
+            request.method = method.clone();
+            request
+                .headers
+                .insert("content-type", HeaderValue::from_static(content_type));
+            request.has_unsized_body = body.is_none();
+            request.content = body.map(Bytes::from).into();
+            let calls = pass(&configuration, &mut exchange, OK);
+            assert_eq!(calls, expected, "{method} {content_type} {body:?}");
+        }
+    }
+}
+
+#[test]
 fn a_response_that_sets_a_cookie_is_not_stored() {
     const LOGIN: FakeReply =
         FakeReply::Response(200, &[("set-cookie", "session=ada")], "Hello Ada");
