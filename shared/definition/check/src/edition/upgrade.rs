@@ -41,14 +41,17 @@ const fn with(policy: &'static str, field: &'static str, behaviour: &'static str
 }
 
 const REMOVES_VALUE: &str = "it removes the sender's own value, also if it sets none";
+const NEEDS_SEGMENT: &str = "it fails if a missing or empty value is a whole segment of its URL";
 const DENIES_UNKNOWN: &str = "it denies a request that an unlisted private peer forwards";
 
-const STEP_CHANGES: [StepChange; 10] = [
+const STEP_CHANGES: [StepChange; 13] = [
     always(
         "cache",
         "each request body, cookie and header that names a user or a tenant has its own responses, one with `Set-Cookie` is not stored, and `?cache=` has no effect",
     ),
+    always("dynamic-routing", NEEDS_SEGMENT),
     always("geoip-filtering", DENIES_UNKNOWN),
+    always("http-redirect", NEEDS_SEGMENT),
     always("ip-filtering", DENIES_UNKNOWN),
     with("kafka-transform-headers", "addHeaders", REMOVES_VALUE),
     always(
@@ -56,6 +59,7 @@ const STEP_CHANGES: [StepChange; 10] = [
         "a name in `remove` also applies to each item of a list, and `a.b` also removes `b` inside `a`",
     ),
     always("oauth2", "a refresh token gets 401"),
+    always("policy-http-callout", NEEDS_SEGMENT),
     with(
         "resource-filtering",
         "blacklist",

@@ -47,17 +47,18 @@ pub(crate) struct Operand {
 }
 
 impl Evaluator<'_> {
-    /// Appends the operands that make up the program's result. Null has none.
+    /// Appends the operands that make up the program's result, and returns whether it has a value. Null is one empty operand.
     pub(crate) fn operands(
         &mut self,
         program: &Program,
         out: &mut Vec<Operand>,
-    ) -> Result<(), EvalError> {
+    ) -> Result<bool, EvalError> {
         let result = self.split(&program.root, out);
-        if self.redacted(result)?.is_null() {
-            out.pop();
+        let is_null = self.redacted(result)?.is_null();
+        if is_null && let Some(operand) = out.last_mut() {
+            operand.text = Text::constant("");
         }
-        Ok(())
+        Ok(!is_null)
     }
 
     /// Evaluates a node as `eval` does. A value that is not text is one operand.

@@ -208,12 +208,12 @@ impl Template {
     /// Returns `None` for null.
     ///
     /// # Errors
-    /// As [`Template::evaluate`], and if such a value would leave the host name, or has a dot segment.
+    /// As [`Template::evaluate`], and if such a value would leave the host name, has a dot segment, or leaves a segment empty.
     pub fn evaluate_url(&self, scope: &dyn Scope) -> Result<Option<Cow<'_, str>>, EvalError> {
         if let Some(text) = self.as_literal() {
             return Ok(Some(Cow::Borrowed(text)));
         }
-        let url = self.operands(scope)?.map(|operands| url::join(&operands));
+        let url = self.operands(scope)?.map(url::join);
         let url = url
             .transpose()
             .map_err(|kind| EvalError { position: 0, kind })?;
@@ -234,10 +234,13 @@ impl Template {
             return self.evaluate_text(scope);
         }
         let operands = self.operands(scope)?;
-        Ok(operands.map(|operands| Cow::Owned(document::join(&operands, escaping))))
+        Ok(operands.map(|mut operands| {
+            operands.retain(|operand| !operand.text.is_empty());
+            Cow::Owned(document::join(&operands, escaping))
+        }))
     }
 
-    /// Returns the texts that make up the result, without the empty ones; `None` for null.
+    /// Returns the texts that make up the result, also the empty ones; `None` for null.
     fn operands(&self, scope: &dyn Scope) -> Result<Option<Vec<Operand>>, EvalError> {
         let mut evaluator = Evaluator::new(scope);
         let mut operands = Vec::new();
@@ -249,14 +252,20 @@ impl Template {
         };
         match &self.parts {
             Parts::Literal(text) => operands.push(literal(text)),
-            Parts::Whole(program) => evaluator.operands(program, &mut operands)?,
+            Parts::Whole(program) => {
+                if !evaluator.operands(program, &mut operands)? {
+                    return Ok(None);
+                }
+            }
             Parts::Mixed(parts) => {
                 let mut length = 0;
                 for part in parts {
                     let start = operands.len();
                     match part {
                         Part::Literal(text) => operands.push(literal(text)),
-                        Part::Expression(program) => evaluator.operands(program, &mut operands)?,
+                        Part::Expression(program) => {
+                            evaluator.operands(program, &mut operands)?;
+                        }
                     }
                     length += operands[start..]
                         .iter()
@@ -268,10 +277,6 @@ impl Template {
                 }
             }
         }
-        if operands.is_empty() && !self.is_mixed() {
-            return Ok(None);
-        }
-        operands.retain(|operand| !operand.text.is_empty());
         Ok(Some(operands))
     }
 

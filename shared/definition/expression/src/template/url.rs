@@ -2,11 +2,15 @@
 
 use crate::{
     error::EvalErrorKind,
-    program::{Operand, Origin},
+    program::{Operand, Origin, Production},
 };
 
-/// Joins operands, none of which is empty.
-pub(super) fn join(operands: &[Operand]) -> Result<String, EvalErrorKind> {
+/// Joins operands, which may be empty.
+pub(super) fn join(mut operands: Vec<Operand>) -> Result<String, EvalErrorKind> {
+    if leaves_segment_empty(&operands) {
+        return Err(rejected("a missing or empty value as a whole segment"));
+    }
+    operands.retain(|operand| !operand.text.is_empty());
     let mut url = String::new();
     for (index, operand) in operands.iter().enumerate() {
         let (text, origin) = (operand.text.as_str(), operand.origin);
@@ -33,6 +37,32 @@ pub(super) fn join(operands: &[Operand]) -> Result<String, EvalErrorKind> {
         }
     }
     Ok(url)
+}
+
+/// Returns whether a whole segment is empty because a computed value is. Endpoints merge slashes, so the next segment would take its
+/// place. A part of the client's path may be empty.
+fn leaves_segment_empty(operands: &[Operand]) -> bool {
+    let mut follows_slash = false;
+    let mut lacks_value = false;
+    for operand in operands {
+        let text = operand.text.as_str();
+        if text.is_empty() {
+            lacks_value |= follows_slash
+                && operand.production != Production::Literal
+                && !matches!(operand.origin, Origin::Group | Origin::Target);
+            continue;
+        }
+        if lacks_value && text.starts_with(['/', '?', '#']) {
+            return true;
+        }
+        // In any other text, these characters may be encoded, so that the path goes on.
+        if operand.origin == Origin::Definition && text.contains(['?', '#']) {
+            return false;
+        }
+        follows_slash = text.ends_with('/');
+        lacks_value = false;
+    }
+    lacks_value
 }
 
 fn ends_in_host(url: &str) -> bool {

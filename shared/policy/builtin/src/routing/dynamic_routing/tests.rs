@@ -214,3 +214,19 @@ fn an_expression_can_yield_a_whole_url_host_path_or_query() {
         /{#other.length() + 1 + 'a' + #nothing}{#nothing} | b | /2anull",
     );
 }
+
+#[test]
+fn only_a_group_or_a_literal_can_leave_a_segment_empty() {
+    check_urls(
+        "/t/{#context.attributes['jwt.claims']['tenant']}/x | a | -
+        /t/{#claim}/x | | -
+        /t/{#other} | | -
+        /t/{#other}{#claim}?a=1 | | -
+        /t/{#endpoints[#claim]}/x | absent | -
+        {('/t/' + #claim + '/x')} | | -
+        /t/{#group[0]} | | /t/
+        /t/{#claim ?: ''} | | /t/
+        /t/a{#claim}/{#other}b | | /t/a/b
+        /t?a=/{#claim} | | /t?a=/",
+    );
+}
