@@ -42,7 +42,8 @@ impl PlanPaths {
             .any(|own| path.strip_prefix(own).is_some_and(is_below))
     }
 
-    /// Returns whether a backend may read `path` as one of them, or as a path below one.
+    /// Returns whether a backend may read `path` as one of them, or as a path below one. Rails and Spring serve
+    /// `/admin.json` as `/admin`, but `/v1.1` is not `/v1`.
     #[must_use]
     pub fn may_contain(&self, path: &str) -> bool {
         let is_below = |own: &str| {
@@ -50,7 +51,11 @@ impl PlanPaths {
             percent_decode_str(own).all(|byte| {
                 rest.next()
                     .is_some_and(|sent| sent.eq_ignore_ascii_case(&byte))
-            }) && matches!(rest.next(), None | Some(b'/'))
+            }) && match rest.next() {
+                None | Some(b'/') => true,
+                Some(b'.') => rest.next().is_none_or(|byte| !byte.is_ascii_digit()),
+                Some(_) => false,
+            }
         };
         self.iter().any(is_below) || can_ascend(path)
     }
@@ -83,6 +88,17 @@ fn can_ascend(path: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_path_may_be_read_with_a_file_extension() {
+        let paths = PlanPaths(["/admin".to_owned(), "/v1".to_owned()].into());
+        for path in ["/admin.json", "/Admin%2Exml", "/admin.json/"] {
+            assert!(paths.may_contain(path), "{path}");
+        }
+        for path in ["/administrator", "/admin-guide.html", "/v1.1/items"] {
+            assert!(!paths.may_contain(path), "{path}");
+        }
+    }
 
     #[test]
     fn a_path_includes_whole_segments_below_it() {

@@ -18,7 +18,8 @@ pub struct ResourceFilteringConfig {
     #[schemars(with = "Option<Vec<ResourceConfig>>")]
     #[schemars(extend("x-deny-list" = true))]
     pub blacklist: Vec<ResourceConfig>,
-    /// Whether a pattern of the blacklist also matches the paths below it, and `/admin/*` also matches `/admin`.
+    /// Whether a pattern of the blacklist also matches the paths below it and `/admin.json` for `/admin`, and `/admin/*` also
+    /// matches `/admin`.
     #[schemars(extend("default" = false, "x-v2-default" = true, "x-since" = 9))]
     #[schemars(extend("x-applies" = {"with": "blacklist"}))]
     pub blacklist_subpaths: Option<bool>,

@@ -12,6 +12,14 @@ pub(super) struct PathVariant<'p> {
 }
 
 impl PathVariant<'_> {
+    /// Returns the path without the file extension of its last segment, if it has one. Rails and Spring serve `/admin.json` as `/admin`.
+    pub(super) fn without_extension(&self) -> Option<Self> {
+        Some(Self {
+            full: Cow::Owned(stem(&self.full)?.to_owned()),
+            relative: Cow::Owned(stem(&self.relative)?.to_owned()),
+        })
+    }
+
     /// Returns the number of segments of the context path.
     pub(super) fn context_length(&self) -> usize {
         let length = |path: &str| {
@@ -42,6 +50,15 @@ pub(super) fn path_variants(path: &RequestPath) -> Vec<PathVariant<'_>> {
         relative: Cow::Owned(normalize(path.info(), segment)),
     };
     vec![received, read(|segment| segment), read(without_parameters)]
+}
+
+/// A dot that begins a name, or that a digit follows as in `/v1.1`, begins no extension.
+fn stem(path: &str) -> Option<&str> {
+    let (parent, last) = path.trim_end_matches('/').rsplit_once('/')?;
+    let (name, extension) = last.split_once('.')?;
+    let is_extension =
+        !name.is_empty() && !extension.starts_with(|first: char| first.is_ascii_digit());
+    is_extension.then(|| &path[..parent.len() + 1 + name.len()])
 }
 
 fn without_parameters(segment: &str) -> &str {

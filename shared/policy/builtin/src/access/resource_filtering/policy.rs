@@ -49,6 +49,7 @@ impl PolicyKind for ResourceFiltering {
         let policy = Filter {
             allowed: compile_rules(&config.whitelist, "whitelist", AntPattern::path)?.into(),
             denied: denied.into(),
+            denies_extensions: config.blacklist_subpaths == Some(true),
         };
         let mut needs = Requirements::NONE;
         if policy
@@ -67,6 +68,8 @@ impl PolicyKind for ResourceFiltering {
 struct Filter {
     allowed: Box<[Rule]>,
     denied: Box<[Rule]>,
+    /// Whether a denied path is also denied with a file extension.
+    denies_extensions: bool,
 }
 
 #[derive(Debug)]
@@ -200,7 +203,7 @@ impl InlinePolicy for Filter {
 
 impl Filter {
     fn check(&self, exchange: &Exchange, method: &Method) -> Outcome {
-        let path_variants = path_variants(&exchange.request.path);
+        let mut path_variants = path_variants(&exchange.request.path);
         let is_allowed = |variant: &PathVariant<'_>| {
             self.allowed
                 .iter()
@@ -213,6 +216,13 @@ impl Filter {
                     .any(|rule| rule.matches_path(variant, false))
             };
             return reject(exchange, method, path_variants.iter().all(path_matches));
+        }
+        if self.denies_extensions {
+            let stems: Vec<_> = path_variants
+                .iter()
+                .filter_map(PathVariant::without_extension)
+                .collect();
+            path_variants.extend(stems);
         }
         let mut denying = self.denied.iter().filter(|rule| {
             rule.denies_method(method)

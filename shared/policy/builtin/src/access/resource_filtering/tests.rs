@@ -253,6 +253,10 @@ fn a_blacklist_with_subpaths_covers_the_tree() {
             ("/shop/admin/", 403),
             ("/shop/Admin/u", 403),
             ("/shop/admin/u/1", 403),
+            ("/shop/admin.json", 403),
+            ("/shop/Admin%2Exml/", 403),
+            ("/shop/admin.2", 200),
+            ("/shop/administration.json", 200),
             ("/shop/administration", 200),
             ("/shop/items/admin", 200),
         ] {
