@@ -8,13 +8,13 @@ use http::{
         ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS,
         ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS,
         ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_HEADERS, ACCESS_CONTROL_REQUEST_METHOD,
-        ORIGIN, VARY,
+        ORIGIN, UPGRADE, VARY,
     },
 };
 use tidegate_edge_core::error_keys;
 use tidegate_expression::Text;
 use tidegate_model::{api::Cors as CorsRules, gateway::RouteCors};
-use tidegate_policy::{Exchange, Failure, Headers, PlanInfo, SubscriptionInfo};
+use tidegate_policy::{Exchange, ExchangeRequest, Failure, Headers, PlanInfo, SubscriptionInfo};
 
 use super::origins::Origins;
 
@@ -23,6 +23,8 @@ pub(super) const ANY: &str = "*";
 
 /// Plan and application ID of a request that skips plan selection.
 const ANONYMOUS_ID: Text = Text::constant("1");
+
+const FORWARDED_HOST: HeaderName = HeaderName::from_static("x-forwarded-host");
 
 const TRUE: HeaderValue = HeaderValue::from_static("true");
 const ORIGIN_VARIES: HeaderValue = HeaderValue::from_static("Origin");
@@ -62,6 +64,45 @@ pub(crate) enum CorsRequest {
     Preflight,
     /// Everything else, with its origin if that is allowed.
     Simple(Option<HeaderValue>),
+}
+
+impl CorsRequest {
+    /// Checks an upgrade, to which browsers apply no CORS although they send cookies with it.
+    ///
+    /// # Errors
+    /// Its origin is neither allowed nor the request's own host.
+    pub(crate) fn check_upgrade(&self, request: &ExchangeRequest) -> Result<(), Box<Failure>> {
+        if !matches!(self, Self::Simple(None)) || request.headers.find(&UPGRADE).is_none() {
+            return Ok(());
+        }
+        let origin = request.headers.find(&ORIGIN).map(String::from_utf8_lossy);
+        let Some(origin) = origin.filter(|origin| !is_own_origin(origin, request)) else {
+            return Ok(());
+        };
+        let failure = Failure::new(StatusCode::FORBIDDEN)
+            .with_message("The API's CORS settings do not allow this origin")
+            .with_cause(format_args!("`allowOrigin` does not allow {origin:.200}"));
+        Err(Box::new(failure))
+    }
+}
+
+/// Returns whether `origin` has the host that the client named. The scheme is not compared, because a proxy may have ended TLS.
+fn is_own_origin(origin: &str, request: &ExchangeRequest) -> bool {
+    let Some((scheme, authority)) = origin.split_once("://") else {
+        return false;
+    };
+    let default_port = if scheme == "https" { ":443" } else { ":80" };
+    let is_own = |host: &str| {
+        host.trim()
+            .trim_suffix(default_port)
+            .eq_ignore_ascii_case(authority)
+    };
+    // A page cannot set this header in an upgrade.
+    let forwarded = request.headers.find_text(&FORWARDED_HOST);
+    is_own(request.host())
+        || forwarded
+            .and_then(|hosts| hosts.split(',').next())
+            .is_some_and(is_own)
 }
 
 impl Cors {

@@ -1,13 +1,13 @@
 //! Cross-origin rules, from a definition to what a browser gets.
 
-use std::sync::Arc;
+use std::{io::Write as _, sync::Arc};
 
 use serde_json::{Value, json};
 use tidegate_edge_testkit::definition::{add_header, api, flow, key_plan, object, snapshot};
 use tidegate_model::OrganizationObject;
 
 use crate::{
-    client::{TestResponse, get, send},
+    client::{TestResponse, connect, get, read_head, send},
     edge::Edge,
     upstream::Upstream,
 };
@@ -52,6 +52,34 @@ fn a_preflight_needs_no_plan_and_never_reaches_the_endpoint() {
         ] {
             assert_eq!(response.header(name), value, "{name} {runs_policies}");
         }
+    }
+}
+
+#[test]
+fn only_an_allowed_or_the_own_origin_can_open_a_websocket() {
+    let upstream = Upstream::echo("a");
+    let mut open = api("api", "/", &[&upstream.url()]);
+    open["listeners"][0]["cors"] = definition(&upstream, false)["listeners"][0]["cors"].clone();
+    let edge = Edge::serving(vec![open]);
+    for (origin, is_denied) in [
+        ("Origin: https://other.test\r\n", true),
+        ("Origin: null\r\n", true),
+        ("Origin: http://gateway.test:81\r\n", true),
+        ("Origin: https://mydomain.com\r\n", false),
+        ("Origin: https://Gateway.test\r\n", false),
+        ("", false),
+    ] {
+        let mut client = connect(edge.address);
+        let head = format!(
+            "GET /x HTTP/1.1\r\nHost: gateway.test\r\nConnection: upgrade\r\nUpgrade: websocket\r\n{origin}\r\n"
+        );
+        client.write_all(head.as_bytes()).unwrap();
+        let response = read_head(&mut client);
+        assert_eq!(
+            response.starts_with("HTTP/1.1 403"),
+            is_denied,
+            "{origin}{response}"
+        );
     }
 }
 

@@ -78,7 +78,7 @@ impl<'s> RequestPipeline<'s> {
         let (route, streams) = (self.transfer.route, &self.transfer.worker.streams);
         let (api, platform) = (&*route.served.api, route.snapshot.platform());
         // First, so that browsers can read any response, including errors.
-        self.classify_origin();
+        self.check_origin()?;
         if route.backend.endpoints.is_warming() {
             Box::pin(route.backend.endpoints.wait_for_discovery()).await;
         }
@@ -207,6 +207,15 @@ impl<'s> RequestPipeline<'s> {
         plan_flows.collect_parameters(&mut self.exchange);
         api.flows.collect_parameters(&mut self.exchange);
         self.transfer.client_identifier = Some(self.identify());
+    }
+
+    /// Classifies the request for CORS, and denies an upgrade from a foreign origin.
+    fn check_origin(&mut self) -> Result<(), Box<Failure>> {
+        self.classify_origin();
+        match &self.cors {
+            Some(cors) => cors.check_upgrade(&self.exchange.request),
+            None => Ok(()),
+        }
     }
 
     /// Classifies the request for CORS.

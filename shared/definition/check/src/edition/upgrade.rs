@@ -71,11 +71,12 @@ const STEP_CHANGES: [StepChange; 13] = [
 ];
 
 lenient_structs! {
-    /// The fields of a plan, a flow or a step.
+    /// The fields of a listener, a plan, a flow or a step.
     struct Part<'a> {
         enabled: &'a Value = "enabled",
         status: &'a str = "status",
         validation: &'a Value = "validation",
+        has_cors: &'a Value = "cors" / "enabled",
         selection_rule: &'a str = "selectionRule",
         security: &'a str = "security" / "type",
         security_configuration: &'a Value = "security" / "configuration",
@@ -245,6 +246,10 @@ impl Part<'_> {
             (
                 !self.security.is_empty() && !is_keyless && is_blank(self.validation),
                 "a consumer's subscription waits for approval, unless the plan has `validation: auto`",
+            ),
+            (
+                self.has_cors.as_bool() == Some(true),
+                "a WebSocket from another host gets 403, unless CORS allows its origin",
             ),
             (
                 is_keyless && !self.selection_rule.is_empty(),
