@@ -44,7 +44,7 @@ const REMOVES_VALUE: &str = "it removes the sender's own value, also if it sets 
 const NEEDS_SEGMENT: &str = "it fails if a missing or empty value is a whole segment of its URL";
 const DENIES_UNKNOWN: &str = "it denies a request that an unlisted private peer forwards";
 
-const STEP_CHANGES: [StepChange; 13] = [
+const STEP_CHANGES: [StepChange; 14] = [
     always(
         "cache",
         "each request body, cookie and header that names a user or a tenant has its own responses, one with `Set-Cookie` is not stored, and `?cache=` has no effect",
@@ -60,6 +60,10 @@ const STEP_CHANGES: [StepChange; 13] = [
     ),
     always("oauth2", "a refresh token gets 401"),
     always("policy-http-callout", NEEDS_SEGMENT),
+    always(
+        "regex-threat-protection",
+        "it also searches JSON and form bodies with their escapes decoded",
+    ),
     with(
         "resource-filtering",
         "blacklist",

@@ -24,7 +24,7 @@ use crate::{
         half::MessageSide,
         pattern::{compile, compile_whole},
     },
-    validation::threat::threat_rejection,
+    validation::threat::{media_types, threat_rejection},
 };
 
 /// Backtracking time budget for one request. A match in progress runs to completion.
@@ -100,6 +100,9 @@ impl AsyncPolicy for ThreatStep {
             .body(exchange)
             .cloned()
             .unwrap_or_default();
+        let is_form = !body.is_empty()
+            && media_types(&request.headers)
+                .any(|kind| kind == "application/x-www-form-urlencoded");
         if search.in_head.is_linear() {
             let found = search.in_head(&request.headers, request.path.info(), &request.query);
             if found.is_some() || search.in_body.is_none() {
@@ -107,8 +110,8 @@ impl AsyncPolicy for ThreatStep {
             }
             return Progress::waiting(async move {
                 let effort = CostEstimate::for_bytes(body.len());
-                let searching =
-                    services.run_or_offload(effort, search, move |search| search.in_body(&body));
+                let searching = services
+                    .run_or_offload(effort, search, move |search| search.in_body(&body, is_form));
                 searching.await.map_or_else(offload_failure, outcome)
             });
         }
@@ -118,7 +121,7 @@ impl AsyncPolicy for ThreatStep {
         Progress::waiting(async move {
             let searching = services.run_or_offload(CostEstimate::Large, search, move |search| {
                 let found = search.in_head(&headers, &path, &query);
-                found.or_else(|| search.in_body(&body))
+                found.or_else(|| search.in_body(&body, is_form))
             });
             searching.await.map_or_else(offload_failure, outcome)
         })
@@ -172,10 +175,50 @@ impl Search {
         (self.checks_path && is_in_path()).then_some(MatchLocation::Path)
     }
 
-    fn in_body(&self, body: &[u8]) -> Option<MatchLocation> {
+    /// Searches the body as it was sent, and as an endpoint decodes a form or JSON.
+    fn in_body(&self, body: &[u8], is_form: bool) -> Option<MatchLocation> {
         let pattern = self.in_body.as_ref()?;
-        is_threat(pattern, &String::from_utf8_lossy(body)).then_some(MatchLocation::Body)
+        let text = String::from_utf8_lossy(body);
+        let is_found = is_threat(pattern, &text)
+            || (is_form && text.contains(['%', '+']) && is_threat(pattern, &decoded(&text)))
+            || (has_json_escapes(&text) && is_threat(pattern, &without_json_escapes(&text)));
+        is_found.then_some(MatchLocation::Body)
     }
+}
+
+/// Many endpoints read JSON whatever its `Content-Type` says.
+fn has_json_escapes(text: &str) -> bool {
+    let start = text.trim_start_matches('\u{feff}').trim_start();
+    start.starts_with(['{', '[', '"']) && text.contains('\\')
+}
+
+/// Replaces each escape of JSON by its character. An invalid escape is kept.
+fn without_json_escapes(text: &str) -> String {
+    let mut units: Vec<u16> = Vec::with_capacity(text.len());
+    let mut rest = text;
+    while let Some((before, escape)) = rest.split_once('\\') {
+        let (unit, length) = json_escape(escape).unwrap_or((u16::from(b'\\'), 0));
+        units.extend(before.encode_utf16());
+        units.push(unit);
+        rest = &escape[length..];
+    }
+    units.extend(rest.encode_utf16());
+    String::from_utf16_lossy(&units)
+}
+
+/// Reads the escape that follows a backslash. Returns its UTF-16 unit, and its length in bytes.
+fn json_escape(text: &str) -> Option<(u16, usize)> {
+    let byte = match text.bytes().next()? {
+        b'u' => return Some((u16::from_str_radix(text.get(1..5)?, 16).ok()?, 5)),
+        b'b' => 0x08,
+        b'f' => 0x0c,
+        b'n' => b'\n',
+        b'r' => b'\r',
+        b't' => b'\t',
+        byte @ (b'"' | b'\\' | b'/') => byte,
+        _ => return None,
+    };
+    Some((u16::from(byte), 1))
 }
 
 fn is_in_headers(headers: &HeaderMap, is_hit: impl Fn(&str) -> bool) -> bool {

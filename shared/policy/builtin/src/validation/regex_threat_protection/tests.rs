@@ -105,3 +105,30 @@ fn partial_matching_searches_every_part() {
         assert_eq!(found.is_some(), is_found, "{header}{query}{body}");
     }
 }
+
+#[test]
+fn an_escape_in_the_body_hides_nothing() {
+    let configuration = json!({"regex": "drop table|😀", "partialMatching": true});
+    let form = "application/x-www-form-urlencoded";
+    for (content_type, body, is_found) in [
+        ("application/json", r#"{"q": "drop\u0020table"}"#, true),
+        ("text/plain", r#" ["\"", "\u0064rop table"]"#, true),
+        ("application/json", r#""\ud83d\ude00""#, true),
+        (
+            "application/json",
+            r#"["drop\\u0020table", "\é\u00é\"#,
+            false,
+        ),
+        (form, "q=drop+t%61ble", true),
+        ("text/plain", r"drop+table drop\u0020table", false),
+    ] {
+        let mut exchange = exchange();
+        let request = &mut exchange.request;
+        request
+            .headers
+            .insert("content-type", content_type.parse().unwrap());
+        request.content = Bytes::from(body).into();
+        let outcome = run(NAME, &configuration, Phase::Request, &mut exchange);
+        assert_eq!(!outcome.is_continue(), is_found, "{body}");
+    }
+}
