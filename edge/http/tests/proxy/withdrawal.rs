@@ -14,6 +14,7 @@ use tidegate_model::{ConfigSnapshot, SubscriptionObject};
 use crate::{
     client::{connect, read_head},
     edge::{Edge, LogFile},
+    tokens::{self, SECRET, token, token_plan},
     upstream::ManualUpstream,
 };
 
@@ -190,4 +191,32 @@ fn a_call_with_a_long_timeout_is_cancelled_when_its_key_is_revoked() {
     }));
     assert!(read_head(&mut client).starts_with("HTTP/1.1 401"));
     assert_eq!(backend.read(&mut [0]).unwrap(), 0);
+}
+
+#[test]
+fn an_expired_token_ends_endless_streams_if_the_plan_requires_an_expiry() {
+    let upstream = ManualUpstream::bind();
+    let edges = [Value::Null, json!(true)].map(|is_required| {
+        let mut definition = definition(&upstream);
+        definition["plans"] = json!([token_plan("gold", &json!({"requireExpiry": is_required}))]);
+        Edge::start(&snapshot(
+            1,
+            vec![object(definition)],
+            vec![tokens::client("s", "gold", "app")],
+        ))
+    });
+    // With the tolerance of 60 seconds, the token is accepted for 2 to 3 more.
+    let expiry = tidegate_edge_core::clock::now_ms() / 1000 - 57;
+    let bearer = token(SECRET, &json!({"azp": "app", "exp": expiry}));
+    let [mut kept, ended] = edges.each_ref().map(|edge| {
+        STREAMS.map(|(fields, response)| {
+            let fields = format!("{fields}Authorization: Bearer {bearer}\r\n");
+            Stream::open(edge, &upstream, "", (&fields, response))
+        })
+    });
+    let [events, mut download, socket] = ended;
+    events.assert_ends();
+    socket.assert_ends();
+    download.assert_open();
+    kept.iter_mut().for_each(Stream::assert_open);
 }

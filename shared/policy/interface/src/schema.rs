@@ -33,7 +33,8 @@ lenient_structs! {
         pub safe_default: &'a Value = "x-safe-default",
         /// The fields beside it that decide the same thing, as `name` or `name: value`. If one is set, no default is written.
         pub v2_unless: Items<'a, Option<&'a str>> = "x-v2-unless",
-        /// The same for the safe default alone, in a field that also has a default of `tidegate/v2`.
+        /// The same for the safe default alone, so that `tidegate/v2` still writes a value. Without `x-v2-default`, these fields
+        /// imply the safe default.
         pub safe_unless: Items<'a, Option<&'a str>> = "x-safe-unless",
         /// The value that behaves as a missing field does, if that is not `default`.
         pub v1_default: &'a Value = "x-v1-default",

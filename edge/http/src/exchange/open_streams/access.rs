@@ -22,6 +22,8 @@ pub(in crate::exchange) struct Access {
     plan: Text,
     security: Discriminant<Security>,
     credential: Credential,
+    /// The Unix time at which it ends with its token.
+    end_ms: Option<u64>,
     /// The Route that needs the API's consent.
     route: Option<Arc<RouteInfo>>,
 }
@@ -31,8 +33,7 @@ enum Credential {
     /// The plan needs no subscription.
     None,
     Key(KeyHash),
-    /// The client ID or the certificate of this subscription. The expiry of a token is no withdrawal: it would cut
-    /// downloads and model responses that began in the token's last minute.
+    /// The client ID or the certificate of this subscription.
     Subscription(Arc<SubscriptionObject>),
 }
 
@@ -43,6 +44,7 @@ impl Access {
             plan: plan.info.id.clone(),
             security: discriminant(&plan.security),
             credential: Credential::None,
+            end_ms: None,
             route: None,
         }
     }
@@ -69,6 +71,11 @@ impl Access {
         }
     }
 
+    /// Makes it end at a Unix time, if there is one.
+    pub(in crate::exchange) fn until(self, end_ms: Option<u64>) -> Self {
+        Self { end_ms, ..self }
+    }
+
     /// Makes it depend on the API's consent, if the request has matched a `rule` that names the API.
     pub(in crate::exchange) fn through(mut self, rule: Option<&CompiledRule>) -> Self {
         let rule = rule.filter(|rule| rule.api != RuleApi::Keyless);
@@ -89,6 +96,7 @@ impl Access {
         };
         let route = self.route.as_deref();
         api.security.plans().iter().any(is_own)
+            && self.end_ms.is_none_or(|end| now_ms < end)
             && route.is_none_or(|route| api.consents_to(&route.tag, &route.namespace))
             && match &self.credential {
                 Credential::None => true,

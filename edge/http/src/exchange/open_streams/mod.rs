@@ -1,4 +1,4 @@
-//! Ends uploads, responses and tunnels whose key, subscription, plan, API or consent has been withdrawn.
+//! Ends uploads, responses and tunnels whose key, subscription, plan, API or consent has been withdrawn, or whose JWT has expired.
 
 mod access;
 mod registry;

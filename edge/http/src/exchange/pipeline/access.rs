@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use http::Method;
+use tidegate_edge_transport::server::Reply;
+
 use super::state::RequestPipeline;
-use crate::exchange::open_streams::Access;
+use crate::exchange::{json_response::media_type, open_streams::Access};
 
 /// A call whose endpoint must respond within this time is not cancelled by a withdrawal, which would cost every request a registration. Its
 /// response is withheld instead.
@@ -15,6 +18,19 @@ impl RequestPipeline<'_> {
         let plan = self.plan.filter(|_| !self.protocol.watches_access())?;
         let access = Access::of(self.transfer.route.served, plan, &self.exchange);
         Some(access.through(self.protocol.rule()))
+    }
+
+    /// Returns when `reply` ends with its token. That is for WebSockets and subscriptions to events, which never end by themselves. It
+    /// would cut a download or a model's response that began in the token's last minute.
+    #[inline]
+    pub(super) fn end_of_stream(&self, reply: &Reply) -> Option<u64> {
+        self.exchange.access_end_ms.filter(|_| match reply {
+            Reply::Upgrade { .. } => true,
+            Reply::Response(response) => {
+                self.exchange.request.method == Method::GET
+                    && media_type(&response.headers) == "text/event-stream"
+            }
+        })
     }
 
     /// Returns its access, if the request may wait long for its endpoint.

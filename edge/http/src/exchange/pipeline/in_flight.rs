@@ -81,9 +81,9 @@ impl<'a> InFlight<'a> {
     pub(in crate::exchange) fn finish(&mut self, is_head: bool) -> Reply {
         let failure = self.pipeline.transfer.stream_failure.take();
         let mut reply = self.pipeline.finish();
-        self.worker
-            .streams
-            .watch_reply(&mut reply, || self.pipeline.access());
+        let end_ms = self.pipeline.end_of_stream(&reply);
+        let access = || self.pipeline.access().map(|access| access.until(end_ms));
+        self.worker.streams.watch_reply(&mut reply, access);
         let (status, is_own) = (status(&reply), self.pipeline.transfer.called.is_none());
         let class = Class::of_head(&reply, self.pipeline.error(), is_own);
         let observers = Observers {

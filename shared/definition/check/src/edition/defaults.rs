@@ -286,14 +286,17 @@ impl Walk {
             return;
         }
         if !marks.written_default().is_null() {
-            let v1 = [marks.v1_default, marks.default]
+            let is_decided = has_any(object.value, marks.safe_unless);
+            let implied = (is_decided && marks.v2_default.is_null()).then_some(marks.safe_default);
+            let v1 = implied
                 .into_iter()
+                .chain([marks.v1_default, marks.default])
                 .find(|one| !one.is_null());
             self.add(
                 &setting,
                 v1.cloned().unwrap_or(Value::Bool(false)),
                 marks.written_default().clone(),
-                !marks.safe_default.is_null() && !has_any(object.value, marks.safe_unless),
+                !marks.safe_default.is_null() && !is_decided,
                 marks.since,
             );
         } else if setting.value.is_object() || setting.value.is_array() {

@@ -124,3 +124,16 @@ fn an_mcp_api_does_not_take_its_audience_from_the_client() {
         assert_eq!(needs_resource, is_blocked, "{spec}: {found:?}");
     }
 }
+
+#[test]
+fn a_plan_with_an_issuer_states_that_it_requires_an_expiry() {
+    let plans = plan("jwt", "issuer: 'https://id.test', audiences: [shop]");
+    let mut document = api(&format!("{PROXY}, {plans}"));
+    let pointer = "/plans/0/security/configuration/requireExpiry";
+    assert_eq!(document.pointer(pointer), Some(&json!(true)));
+
+    // An older definition requires it too, so its export must not say otherwise.
+    *document.pointer_mut(pointer).unwrap() = json!(null);
+    super::write_defaults(Kind::Api, &mut document, tidegate_model::Edition::V1);
+    assert_eq!(document.pointer(pointer), Some(&json!(true)));
+}

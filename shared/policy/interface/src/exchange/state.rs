@@ -59,6 +59,8 @@ pub struct Exchange {
     /// Expiry of the client's token in milliseconds since the Unix epoch, if it has one.
     /// Connections may outlive it.
     pub token_expiry_ms: Option<u64>,
+    /// When the open streams of a proxied request end because its token is no longer accepted, in the same unit.
+    pub access_end_ms: Option<u64>,
     /// The hash of the API key that the security chain has accepted.
     pub key_hash: Option<[u8; 32]>,
     /// The entrypoint, if the request is for a message API.
@@ -98,6 +100,7 @@ impl Exchange {
             error: None,
             anonymous: None,
             token_expiry_ms: None,
+            access_end_ms: None,
             key_hash: None,
             entrypoint: None,
             message: None,

@@ -51,8 +51,8 @@ pub struct JwtConfig {
     /// Whether tokens for any audience are accepted, instead of `audiences`.
     #[schemars(extend("x-since" = 9, "x-access-neutral" = true))]
     pub any_audience: Option<bool>,
-    /// Whether a token needs `exp`. With an `issuer`, it does unless this is false.
-    #[schemars(extend("x-since" = 9, "x-safe-default" = true, "x-v2-unless" = ["issuer"]))]
+    /// Whether a token needs `exp`, and its expiry ends the streams that it has opened. With an `issuer`, it needs `exp` unless this is false.
+    #[schemars(extend("x-since" = 9, "x-safe-default" = true, "x-safe-unless" = ["issuer"]))]
     pub require_expiry: Option<bool>,
     /// Who is admitted: the tokens that match any of these rules. Without rules, all are.
     #[serde(deserialize_with = "null_as_default")]

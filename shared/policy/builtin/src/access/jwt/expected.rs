@@ -19,6 +19,8 @@ pub(super) struct ExpectedClaims {
     issuer: Option<Template>,
     audiences: Audiences,
     requires_expiry: bool,
+    /// Whether a token's expiry ends its streams. Only a written `requireExpiry` does that, so an upgrade ends none.
+    pub(super) ends_streams: bool,
     rules: ClaimRules,
     scopes: Box<[String]>,
 }
@@ -51,6 +53,7 @@ impl ExpectedClaims {
             issuer,
             audiences: Audiences::compile(&config.audiences, accepts_any)?,
             requires_expiry: config.require_expiry.unwrap_or(config.issuer.is_some()),
+            ends_streams: config.require_expiry == Some(true),
             rules: ClaimRules::compile(&config.allow)?,
             scopes: config.required_scopes.as_slice().into(),
         })
