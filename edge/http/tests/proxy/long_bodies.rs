@@ -135,6 +135,26 @@ fn a_download_passes_the_steps_that_cannot_use_its_type() {
 }
 
 #[test]
+fn the_endpoint_gets_no_range_if_a_step_reads_or_replaces_the_response() {
+    let upstream = Upstream::responding(|received| {
+        let count = received
+            .head
+            .to_ascii_lowercase()
+            .matches("range: ")
+            .count();
+        format!("HTTP/1.1 200 OK\r\nx-ranges: {count}\r\ncontent-length: 0\r\n\r\n")
+    });
+    let assigning = json!({"policy": "policy-assign-content", "configuration": {"body": "a"}});
+    let headers = json!({"policy": "transform-headers", "configuration": {"removeHeaders": ["A"]}});
+    for (step, expected) in [(json_to_json(), "0"), (assigning, "0"), (headers, "2")] {
+        let edge = edge(&json!({"target": upstream.url(), "response": [step]}));
+        let fields = [("Range", "bytes=0-0,1-26"), ("If-Range", "\"a\"")];
+        let response = get(edge.address, "/file", &fields);
+        assert_eq!(response.header("x-ranges"), Some(expected), "{step}");
+    }
+}
+
+#[test]
 fn a_validated_event_stream_arrives_before_its_end() {
     let upstream = ManualUpstream::bind();
     let edge = edge(&json!({"target": upstream.url(), "response": [validation()]}));

@@ -6,7 +6,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use http::StatusCode;
+use http::{
+    StatusCode,
+    header::{IF_RANGE, RANGE},
+};
 use tidegate_edge_core::{error_keys, flow::Flows, plan::CompiledPlan};
 use tidegate_edge_transport::body::Body;
 use tidegate_policy::{Failure, budget::Shed};
@@ -128,7 +131,7 @@ impl<'s> RequestPipeline<'s> {
         }
         entered.require_match()?;
         if entered.reads_response() {
-            self.transfer.add_reader(ResponseReader::Step);
+            self.request_whole_response();
         }
 
         if !is_preflight {
@@ -142,6 +145,13 @@ impl<'s> RequestPipeline<'s> {
         self.leave_flows(plan_flows, &of_plan).await?;
         self.leave_flows(&api.flows, &of_api).await?;
         Ok(streams.check_after(self.waited(), || self.access())?)
+    }
+
+    /// Asks the endpoint for a body that steps can use. A client could otherwise fetch, in ranges, what a step removes.
+    fn request_whole_response(&mut self) {
+        self.transfer.add_reader(ResponseReader::Step);
+        self.exchange.request.headers.discard(&RANGE);
+        self.exchange.request.headers.discard(&IF_RANGE);
     }
 
     /// Rejects a body whose hidden value may decide on access, a limit, a route or a cache key. A step can get that value

@@ -7,7 +7,7 @@ use tidegate_model::{
     Edition, Kind, Notice, NoticeCode, SourceDocument, api::PlanStatus, lenient::Lenient as _,
     lenient_structs, schema::is_blank,
 };
-use tidegate_policies::find;
+use tidegate_policies::{BodyUse, find};
 
 use super::{
     defaults::{MarkedField, marked_fields, remove},
@@ -256,6 +256,12 @@ impl Part<'_> {
                 "a WebSocket from another host gets 403, unless CORS allows its origin",
             ),
             (
+                self.response
+                    .iter()
+                    .any(|step| may_use_body(Part::of(step).policy)),
+                "the endpoint gets no `Range` if one of its response steps reads or replaces the body",
+            ),
+            (
                 is_keyless && !self.selection_rule.is_empty(),
                 "its rule must hold for every reading of the path, query, host and method",
             ),
@@ -274,6 +280,10 @@ impl Part<'_> {
             .filter_map(|(applies, behaviour)| applies.then_some(behaviour));
         of_plugin.map(|change| change.behaviour).chain(others)
     }
+}
+
+fn may_use_body(policy: &str) -> bool {
+    find(policy).is_some_and(|policy| !matches!(policy.declaration().body, BodyUse::Streams))
 }
 
 fn may_deny(policy: &str) -> bool {

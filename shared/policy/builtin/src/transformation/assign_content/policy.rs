@@ -6,7 +6,7 @@ use tidegate_expression::Escaping;
 use tidegate_freemarker::Template;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
-    Exchange, Failure, InlinePolicy, Outcome, PolicyKind, Protection,
+    Exchange, Failure, InlinePolicy, Outcome, Phase, PolicyKind, Protection,
 };
 
 use super::config::AssignContentConfig;
@@ -32,13 +32,20 @@ impl PolicyKind for AssignContent {
     const CHECKS: &'static [Check<Self::Config>] = &[Check::Deployment(blockers)];
     type Config = AssignContentConfig;
 
-    fn compile(config: Self::Config, _ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
+    fn compile(config: Self::Config, ctx: &CompileContext<'_>) -> Result<Compiled, ConfigError> {
         let template = Template::compile(&config.body).map_err(body_error)?;
-        let needs = template.needs();
+        let mut needs = template.needs();
+        let reads_response = needs.response_content;
+        // The status and headers of a partial response would not fit the new body.
+        needs.response_content |= ctx.phase == Phase::Response;
         // `Content-Type` describes the old body, and a client may have chosen it.
         let escaping = escaping::configured(config.escape_values, Escaping::Detected);
         Ok(Compiled::inline(
-            AssignContentStep { template, escaping },
+            AssignContentStep {
+                template,
+                escaping,
+                reads_response,
+            },
             needs,
         ))
     }
@@ -52,6 +59,7 @@ fn blockers(config: &AssignContentConfig) -> Vec<ConfigError> {
 struct AssignContentStep {
     template: Template,
     escaping: Escaping,
+    reads_response: bool,
 }
 
 impl AssignContentStep {
@@ -71,6 +79,10 @@ impl AssignContentStep {
 }
 
 impl InlinePolicy for AssignContentStep {
+    fn ignores_body(&self, phase: Phase, _exchange: &Exchange) -> bool {
+        phase == Phase::Response && !self.reads_response
+    }
+
     fn on_request(&self, exchange: &mut Exchange) -> Outcome {
         self.apply(exchange, MessageSide::Request)
     }

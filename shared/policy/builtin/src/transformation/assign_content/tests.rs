@@ -69,7 +69,7 @@ fn only_a_template_that_reads_a_body_needs_it() {
         ("${request.headers['content']!}", false, false),
     ] {
         let ctx = CompileContext {
-            phase: Phase::Response,
+            phase: Phase::Request,
             environment: "",
             api: "",
             files: None,
