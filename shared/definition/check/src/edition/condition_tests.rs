@@ -277,3 +277,18 @@ fn a_guard_cannot_read_claims_before_the_step_that_sets_them() {
     let flows = json!([{"request": [verify]}, {"request": [banned]}]);
     assert_eq!(errors(&flows, &key), "");
 }
+
+#[test]
+fn a_guard_cannot_compare_an_application_with_a_name() {
+    for (test, is_rejected) in [
+        ("== 'shop'", true),
+        ("== '0b6f1c52-7a1e-4c0d-9f3a-5d2e8b7c4a10'", false),
+        ("matches '^shop$'", false),
+    ] {
+        let condition = format!("#context.attributes['application'] {test}");
+        for found in errors_of_condition(&condition, &json!("api-key")) {
+            assert_eq!(!found.is_empty(), is_rejected, "{test}: {found}");
+            assert_eq!(found.contains("matches '^shop$'"), is_rejected, "{found}");
+        }
+    }
+}

@@ -2,11 +2,13 @@
 
 use tidegate_expression::Comparison;
 use tidegate_model::{
-    Notice, NoticeCode,
+    Notice, NoticeCode, NoticeSeverity,
     api::{Api, ApiKind, Flow, Selector},
 };
+use uuid::Uuid;
 
 use super::{organization::listener_paths, steps::PlacedStep};
+use crate::validate::flows::is_guard;
 
 /// Why a comparison cannot hold, and the spelling that can.
 type Mistake = (String, String);
@@ -15,8 +17,28 @@ type Mistake = (String, String);
 pub(super) fn constant_comparisons(api: Option<&Api>, placed: &PlacedStep<'_>) -> Vec<Notice> {
     conditions(placed)
         .into_iter()
-        .filter_map(|(source, path)| check(api, source, path))
+        .filter_map(|(source, path)| {
+            name_of_application(placed, source, &path).or_else(|| check(api, source, path))
+        })
         .collect()
+}
+
+/// An application can declare any ID, so only a guard of `tidegate/v2` has to say that it means one.
+fn name_of_application(placed: &PlacedStep<'_>, source: &str, path: &str) -> Option<Notice> {
+    let comparisons = Comparison::of_condition(source);
+    let name = comparisons.iter().find_map(|comparison| {
+        let is_application =
+            comparison.property == "attributes" && comparison.key.as_deref() == Some("application");
+        let is_name = !comparison.is_prefix && Uuid::try_parse(&comparison.literal).is_err();
+        (is_application && is_name).then_some(&comparison.literal)
+    })?;
+    is_guard(placed.step).then(|| {
+        let message = format!("the attribute `application` is an ID, so it never equals the name {name:?}");
+        let remedy = format!(
+            "Compare it with the ID that `tidegate get applications` shows. If a manifest declares this ID, write `matches '^{name}$'`."
+        );
+        Notice::new(NoticeCode::NeverMatches, path, message).with_remedy(remedy).with_severity(NoticeSeverity::ErrorInV2)
+    })
 }
 
 /// Lists the conditions of a step and of its flow, each with its path.
