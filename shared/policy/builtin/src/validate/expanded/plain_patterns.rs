@@ -56,7 +56,7 @@ fn glob_spellings(pattern: &str) -> Option<String> {
 fn spellings(test: &AffirmedTest) -> Option<String> {
     let pattern = test.pattern()?;
     let element = match test.matched_request_property() {
-        // Nobody searches for a part of these.
+        // These have few values, so a pattern always means a whole one.
         Some("method" | "scheme" | "version") => return None,
         Some("headers" | "params" | "pathParams") => "[0]",
         _ => "",

@@ -53,11 +53,8 @@ pub fn check_expanded(api: &Api, shared: SharedFlows<'_>) -> ExpandedCheck {
     let (steps, mut checked) = (steps::of_api(api), ExpandedCheck::default());
     let mut rules = Rules::new(Some(api), &steps, shared.groups);
     for placed in &steps {
-        checked.own.warn(audience::in_step(placed));
         checked.own.warn(routes::in_step(api, placed));
-        checked.own.warn(constant_comparisons(Some(api), placed));
-        checked.own.warn(plain_patterns::check(placed));
-        checked.own.warn(searches::in_step(placed));
+        checked.own.add_conditions(Some(api), placed);
         let reference = placed.step.shared_policy_group();
         match reference.and_then(|name| shared.groups.find(name)) {
             Some(group) => checked.shared.add_group(api, &mut rules, placed, group),
@@ -135,10 +132,7 @@ fn warnings(api: Option<&Api>, steps: &[PlacedStep<'_>]) -> Vec<Notice> {
     let (mut rules, mut verdict) = (Rules::new(api, steps, &NoGroups), Verdict::default());
     for placed in steps {
         verdict.add_step(&mut rules, placed);
-        verdict.warn(audience::in_step(placed));
-        verdict.warn(constant_comparisons(api, placed));
-        verdict.warn(plain_patterns::check(placed));
-        verdict.warn(searches::in_step(placed));
+        verdict.add_conditions(api, placed);
         verdict.warn(
             api.into_iter()
                 .flat_map(|api| missing_resources(api, placed)),
@@ -167,6 +161,14 @@ impl Verdict {
             self.block(placed, "policy", &placed.step.policy, expected);
         }
         self.warn(found.notices);
+    }
+
+    /// Checks the conditions of a step and of its flow.
+    fn add_conditions(&mut self, api: Option<&Api>, placed: &PlacedStep<'_>) {
+        self.warn(audience::in_step(placed));
+        self.warn(constant_comparisons(api, placed));
+        self.warn(plain_patterns::check(placed));
+        self.warn(searches::in_step(placed));
     }
 
     /// Blocks the guards that a client avoids through an override. `Guards` does that only where no shared step is involved.
