@@ -94,6 +94,7 @@ def apis() -> Iterator[Api]:
             Case(
                 "",
                 "POST",
+                {"Content-Type": "application/json"},
                 body=json.dumps({"e": value}),
                 differs=differs,
                 note=f"{constraint} {value!r}",
