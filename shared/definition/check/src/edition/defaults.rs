@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 use tidegate_model::{
     Edition, Kind,
     lenient::{Items, Lenient as _},
-    manifests,
+    lenient_structs, manifests,
     release::SUPPORTED,
     schema::{Field, Setting, Shape, is_blank, is_one_of},
 };
@@ -203,6 +203,21 @@ fn has_any<'a>(object: &Value, settings: Items<'a, Option<&'a str>>) -> bool {
         })
 }
 
+lenient_structs! {
+    /// The few [`Keywords`] that decide whether the walk looks at a plugin's field.
+    struct PluginSchema<'a> {
+        properties: Option<&'a Map<String, Value>> = "properties",
+        v2_default: &'a Value = "x-v2-default",
+        safe_default: &'a Value = "x-safe-default",
+    }
+}
+
+impl PluginSchema<'_> {
+    fn has_written_default(&self) -> bool {
+        !self.v2_default.is_null() || !self.safe_default.is_null()
+    }
+}
+
 #[derive(Default)]
 struct Walk {
     path: Vec<String>,
@@ -236,7 +251,7 @@ impl Walk {
             }
             Node::Declared(_) => {}
             Node::Plugin { root, schema } => {
-                for (name, field) in Keywords::of(schema).properties.into_iter().flatten() {
+                for (name, field) in PluginSchema::of(schema).properties.into_iter().flatten() {
                     self.plugin_field(at, name, root, field);
                 }
             }
@@ -281,6 +296,11 @@ impl Walk {
         field: &'static Value,
     ) {
         let setting = object.child(name, &object.value[name]);
+        let has_parts = setting.value.is_object() || setting.value.is_array();
+        // Most fields are neither marked nor lead to one, and reading all their keywords is slow.
+        if !has_parts && !PluginSchema::of(field).has_written_default() {
+            return;
+        }
         let marks = Keywords::of(field);
         if !has_effect(field, &setting) || has_any(object.value, marks.v2_unless) {
             return;
@@ -299,7 +319,7 @@ impl Walk {
                 !marks.safe_default.is_null() && !is_decided,
                 marks.since,
             );
-        } else if setting.value.is_object() || setting.value.is_array() {
+        } else if has_parts {
             self.enter(&setting, Node::in_plugin(root, field));
         }
     }

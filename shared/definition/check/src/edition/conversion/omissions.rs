@@ -44,10 +44,11 @@ fn omit_if(spec: &Value, pattern: &str, test: fn(&Value) -> bool) -> Vec<Edit> {
 }
 
 /// Proposes the values that `tidegate/v2` writes by itself.
-pub(super) fn edition_defaults(kind: Kind, spec: &Value) -> Vec<Edit> {
+pub(super) fn edition_defaults(kind: Kind, spec: &Value, has_id: bool) -> Vec<Edit> {
     let marked = marked_fields(kind, spec).into_iter();
     marked
-        .filter(|one| one.value == one.v2)
+        // An export must spell these out, and finding each by halving would use up the reads.
+        .filter(|one| one.value == one.v2 && !(has_id && one.is_new_in_v2()))
         .map(|one| Edit::Omit(one.path))
         .collect()
 }

@@ -12,6 +12,9 @@ use crate::edition::{manifest::read_unchecked, upgrade::changed_defaults};
 /// How often one list of edits may have the manifest read. The edits that remain are skipped.
 const READS_MAX: usize = 200;
 
+/// Where a manifest can have its ID.
+const ID_POINTERS: [&str; 2] = ["/metadata/id", "/spec/id"];
+
 /// The fields that an API begins with.
 const FIRST_FIELDS: [&str; 10] = [
     "type",
@@ -31,11 +34,14 @@ pub(super) fn shorten(manifest: &mut Value, kind: Kind, shape: Shape) {
     let Some(meaning) = Meaning::of(manifest) else {
         return;
     };
+    let has_id = ID_POINTERS
+        .iter()
+        .any(|pointer| manifest.pointer(pointer).is_some_and(Value::is_string));
     let mut attempt = |propose: &dyn Fn(&Value) -> Vec<Edit>| {
         let edits = propose(&manifest[SPEC]);
         apply_neutral(manifest, &meaning, &edits);
     };
-    attempt(&|spec| omissions::edition_defaults(kind, spec));
+    attempt(&|spec| omissions::edition_defaults(kind, spec, has_id));
     if kind != Kind::Api {
         return;
     }
