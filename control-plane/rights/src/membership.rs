@@ -77,7 +77,10 @@ impl Declaration {
     /// Returns whether this document, by listing the member, takes over a membership that `earlier` has granted.
     /// A `Members` manifest does so when it is renamed or gets a manager.
     pub fn succeeds(&self, earlier: &Self) -> bool {
-        let (Some(name), Some(earlier_name)) = (self.manifest(), earlier.manifest()) else {
+        let Some(name) = self.manifest() else {
+            return false;
+        };
+        let Some(earlier_name) = earlier.manifest() else {
             return false;
         };
         name != earlier_name || (self.manager().is_some() && self.manager() != earlier.manager())

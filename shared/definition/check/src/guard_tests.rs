@@ -189,7 +189,8 @@ fn a_guard_that_misses_an_overridden_method_blocks() {
         step["condition"] = json!(condition);
         json!({"request": [step]})
     };
-    let (alone, limits) = (json!([change]), json!([limit]));
+    let alone = json!([change]);
+    let limits = json!([limit]);
     for (mode, first, second, is_blocked) in [
         ("default", &alone, flow_on("/", &["PUT"], &limits), true),
         ("default", &alone, when("{#request.method == 'PUT'}"), true),

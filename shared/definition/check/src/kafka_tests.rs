@@ -361,7 +361,8 @@ fn encryption(key: &str) -> Value {
 
 #[test]
 fn an_api_that_only_decrypts_must_say_that_producers_store_plaintext() {
-    let (step, mut disabled) = (encryption("a"), encryption("a"));
+    let step = encryption("a");
+    let mut disabled = step.clone();
     disabled["enabled"] = json!(false);
     for (flow, is_blocked) in [
         (json!({"subscribe": [step]}), true),

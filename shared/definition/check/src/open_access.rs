@@ -59,7 +59,7 @@ pub(crate) fn plans_beside_a_rule(api: &Api) -> impl Iterator<Item = (usize, &Pl
         .collect();
     unrestricted.filter_map(move |(index, plan)| {
         let other = protected_plans_beside(api, plan)
-            .find(|other| ruled.iter().any(|one| one.id == other.id))?;
+            .find(|other| ruled.iter().any(|plan| plan.id == other.id))?;
         Some((index, other))
     })
 }

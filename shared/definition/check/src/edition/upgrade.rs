@@ -147,7 +147,8 @@ impl<'a> Definition<'a> {
             remove(&mut written, path);
         }
         let describe = |field: MarkedField| {
-            let (old, new) = (&field.v1, &field.v2);
+            let old = &field.v1;
+            let new = &field.v2;
             let message = format!(
                 "it is absent, so it gets {new}; a version that 0.4.0 has deployed behaves as with {old}"
             );
@@ -167,7 +168,8 @@ impl<'a> Definition<'a> {
         let old =
             fields.filter(|field| field.is_safe && field.value == field.v1 && field.v1 != field.v2);
         old.map(|field| {
-            let (old, new) = (&field.v1, &field.v2);
+            let old = &field.v1;
+            let new = &field.v2;
             let message =
                 format!("{old} was the default; a file that omits the field now gets {new}");
             let remedy = format!("To keep {old}, write it in the file from which you deploy.");

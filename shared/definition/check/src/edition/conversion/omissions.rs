@@ -48,8 +48,8 @@ pub(super) fn edition_defaults(kind: Kind, spec: &Value, has_id: bool) -> Vec<Ed
     let marked = marked_fields(kind, spec).into_iter();
     marked
         // An export must spell these out, and finding each by halving would use up the reads.
-        .filter(|one| one.value == one.v2 && !(has_id && one.is_new_in_v2()))
-        .map(|one| Edit::Omit(one.path))
+        .filter(|field| field.value == field.v2 && !(has_id && field.is_new_in_v2()))
+        .map(|field| Edit::Omit(field.path))
         .collect()
 }
 

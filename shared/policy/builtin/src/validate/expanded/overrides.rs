@@ -186,8 +186,10 @@ fn selects(placed: &PlacedStep<'_>, method: &str) -> Option<bool> {
         let is_simple = !comparisons.is_empty()
             && comparisons
                 .iter()
-                .all(|one| one.property == "method" && !one.is_prefix);
-        let is_named = comparisons.iter().any(|one| one.literal == method);
+                .all(|comparison| comparison.property == "method" && !comparison.is_prefix);
+        let is_named = comparisons
+            .iter()
+            .any(|comparison| comparison.literal == method);
         let negations: usize = ["!", "not", " ne "]
             .iter()
             .map(|word| source.matches(*word).count())
@@ -203,11 +205,13 @@ fn selects(placed: &PlacedStep<'_>, method: &str) -> Option<bool> {
 
 /// Returns whether some path is certainly selected for both steps.
 fn shares_path(one: &PlacedStep<'_>, other: &PlacedStep<'_>) -> bool {
-    let (mut short, mut long) = (path_segments(one), path_segments(other));
+    let mut short = path_segments(one);
+    let mut long = path_segments(other);
     if short.0.len() > long.0.len() {
         mem::swap(&mut short, &mut long);
     }
-    let ((short, operator), (long, _)) = (short, long);
+    let (short, operator) = short;
+    let (long, _) = long;
     (short.len() == long.len() || operator != PathOperator::Equals)
         && short
             .iter()
