@@ -51,7 +51,7 @@ impl Network {
         let resolver = Resolver(AddressRule::Public(networks.clone()));
         let client = http_client(Trust::System(roots)).dns_resolver(Arc::new(resolver.clone()));
         Ok(Self {
-            client: client.user_agent("tidegate").timeout(TIMEOUT).build()?,
+            client: client.timeout(TIMEOUT).build()?,
             resolver,
             retry_after_seconds: Arc::default(),
         })

@@ -96,7 +96,6 @@ fn client(url: &Url, addresses: &[SocketAddr]) -> reqwest::Result<reqwest::Clien
         _ => Trust::System(Vec::new()),
     };
     http_client(trust)
-        .user_agent("tidegate")
         .resolve_to_addrs(url.host_str().unwrap_or_default(), addresses)
         .build()
 }

@@ -45,9 +45,7 @@ impl HttpClient {
         } else {
             Trust::System(certificates)
         };
-        let builder = http_client(trust)
-            .user_agent("tidegate")
-            .timeout(REQUEST_TIMEOUT);
+        let builder = http_client(trust).timeout(REQUEST_TIMEOUT);
         let client = builder
             .build()
             .map_err(|error| SettingsError::new("authorities", with_sources(&error)))?;

@@ -17,6 +17,8 @@ pub fn http_client(trust: Trust) -> ClientBuilder {
     // Without a provider reqwest panics. This fails if the process already has one.
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let builder = reqwest::Client::builder()
+        // Firewalls such as AWS WAF block requests that have none.
+        .user_agent("tidegate")
         .redirect(Policy::none())
         .no_proxy();
     match trust {

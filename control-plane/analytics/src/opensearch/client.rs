@@ -44,7 +44,6 @@ impl Client {
             _ => Trust::System(certificates.unwrap_or_default()),
         };
         let builder = http_client(trust)
-            .user_agent("tidegate")
             .connect_timeout(CONNECT_TIMEOUT)
             .timeout(REQUEST_TIMEOUT);
         let http = builder.build().map_err(|error| SettingsError {

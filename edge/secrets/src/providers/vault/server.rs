@@ -57,9 +57,7 @@ impl Server {
             None if self.is_tls() => Trust::System(Vec::new()),
             None => Trust::Only(Vec::new()),
         };
-        let mut builder = http_client(trust)
-            .user_agent("tidegate")
-            .timeout(self.timeout);
+        let mut builder = http_client(trust).timeout(self.timeout);
         if let Some(identity) = identity {
             builder = builder.identity(identity);
         }
