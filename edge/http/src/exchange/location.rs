@@ -9,10 +9,7 @@ use http::{
 use tidegate_policy::{ExchangeRequest, Headers};
 
 use super::worker_snapshot::Route;
-use crate::{
-    endpoint::{CompiledEndpoint, Destination},
-    forwarded_headers::ForwardedField,
-};
+use crate::endpoint::{CompiledEndpoint, Destination};
 
 static DESTINATION: HeaderName = HeaderName::from_static("destination");
 
@@ -65,7 +62,9 @@ pub(super) fn map_routed_location(
     };
     let mut mapping = Mapping::of(route, &destination.endpoint, client);
     if let Some((target, path)) = &destination.target_override {
-        mapping.target_has_tls = target.options().tls.is_some();
+        let tls = target.options().tls.as_ref();
+        mapping.target_has_tls = tls.is_some();
+        mapping.server_name = tls.and_then(|tls| tls.server_name.as_deref());
         mapping.target_host = target.authority().to_str().unwrap_or_default();
         mapping.target_path = path.base();
     }
@@ -111,10 +110,14 @@ pub(super) fn map_destination(
 /// Both sides of one call. The paths of the target and the API have no last slash.
 struct Mapping<'a> {
     target_has_tls: bool,
+    /// The name in the target's certificate, if that is not its host.
+    server_name: Option<&'a str>,
     target_host: &'a str,
     target_path: &'a str,
     scheme: &'a str,
     host: &'a str,
+    /// The host that the client has requested from a proxy, if that has sent another.
+    forwarded_host: Option<&'a str>,
     api_path: &'a str,
     path_info: &'a str,
 }
@@ -123,24 +126,56 @@ impl<'a> Mapping<'a> {
     fn of(route: &'a Route<'_>, endpoint: &'a CompiledEndpoint, client: &ClientUrl<'a>) -> Self {
         let own_host = endpoint.headers.iter().find(|(name, _)| name == HOST);
         let target_host = own_host.map_or(endpoint.target.authority(), |(_, host)| host);
-        // The edge has removed this header unless its peer may set it.
-        let forwarded = client.headers.find_text(&ForwardedField::Proto.name());
-        let is_https = forwarded.is_some_and(|schemes| schemes.starts_with("https"));
+        let tls = endpoint.target.options().tls.as_ref();
+        // The edge has removed the headers of a proxy unless its peer may set them.
+        let is_https = client.headers.is_forwarded_secure();
+        let forwarded_host = client.headers.forwarded_host();
         Self {
-            target_has_tls: endpoint.target.options().tls.is_some(),
+            target_has_tls: tls.is_some(),
+            server_name: tls.and_then(|tls| tls.server_name.as_deref()),
             target_host: target_host.to_str().unwrap_or_default(),
             target_path: endpoint.path.base(),
             scheme: if is_https { "https" } else { client.scheme },
             host: client.host,
+            forwarded_host: forwarded_host.filter(|host| !is_same_host(host, client.host)),
             api_path: route.context_path.trim_end_matches('/'),
             path_info: client.path_info,
         }
     }
 
+    fn is_client_host(&self, host: &str) -> bool {
+        is_same_host(host, self.host)
+            || self
+                .forwarded_host
+                .is_some_and(|forwarded| is_same_host(host, forwarded))
+    }
+
+    fn is_target_host(&self, host: &str) -> bool {
+        let port = self
+            .target_host
+            .rfind(':')
+            .filter(|_| !self.target_host.ends_with(']'));
+        let port = port.map_or("", |colon| &self.target_host[colon..]);
+        is_same_host(host, self.target_host)
+            || self
+                .server_name
+                .is_some_and(|name| is_same_host(host, &format!("{name}{port}")))
+    }
+
+    /// Returns what precedes `path` in a URL for the client, or `None` if there is no such URL.
+    fn client_origin(&self, path: &str) -> Option<String> {
+        match self.forwarded_host {
+            // A path is right for every host. Many proxies pass on the host that a client has put into these headers, so a URL with
+            // it could poison a cache before the edge.
+            Some(_) => (!path.starts_with("//") && !path.starts_with("/\\")).then(String::new),
+            None => (!self.host.is_empty()).then(|| format!("{}://{}", self.scheme, self.host)),
+        }
+    }
+
     /// Returns the endpoint's spelling of a URL below the API.
     fn reverse(&self, text: &str, sent_host: &str) -> Option<String> {
-        let url = Url::parse(text)
-            .filter(|url| url.host.is_none_or(|host| is_same_host(host, self.host)))?;
+        let url =
+            Url::parse(text).filter(|url| url.host.is_none_or(|host| self.is_client_host(host)))?;
         let scheme = if self.target_has_tls { "https" } else { "http" };
         let origin = url
             .host
@@ -199,30 +234,34 @@ impl<'a> Mapping<'a> {
         let path = path
             .as_deref()
             .map(|path| if path.is_empty() { "/" } else { path });
-        if url.host.is_none_or(|host| is_same_host(host, self.host)) {
+        if url.host.is_none_or(|host| self.is_client_host(host)) {
             // Without an origin, two slashes would begin a host.
             let path = path.filter(|path| !is_public(url.path) && !path.starts_with("//"));
-            // A backend that ignores `X-Forwarded-Proto` writes the scheme of its own connection.
-            let is_downgrade = url.host.is_some() && !url.is_https && self.scheme == "https";
-            let origin = if is_downgrade {
-                &format!("https://{}", self.host)
-            } else {
-                url.origin
+            let path = path.unwrap_or(url.path);
+            let origin = match url.host {
+                Some(host) if self.forwarded_host.is_some() && is_same_host(host, self.host) => {
+                    &self.client_origin(path).filter(|_| !path.is_empty())?
+                }
+                // A backend that ignores `X-Forwarded-Proto` writes the scheme of its own connection.
+                Some(host) if !url.is_https && self.scheme == "https" => &format!(
+                    "https://{}",
+                    self.forwarded_host.map_or(self.host, |_| host)
+                ),
+                _ => url.origin,
             };
-            let mapped = [origin, path.unwrap_or(url.path), url.rest].concat();
+            let mapped = [origin, path, url.rest].concat();
             return (mapped != location).then_some(mapped);
         }
         let path = path?;
-        let host = url
-            .host
-            .filter(|host| is_same_host(host, self.target_host) && !self.host.is_empty())?;
+        let host = url.host.filter(|host| self.is_target_host(host))?;
         // The edge would call such a target without TLS again, and get the same redirect.
         let asks_for_tls = url.is_https
             && !self.target_has_tls
             && !host.contains(':')
             && url.path.trim_end_matches('/') == called.trim_end_matches('/')
             && url.path.len() <= called.len().max(1);
-        (!asks_for_tls).then(|| format!("{}://{}{path}{}", self.scheme, self.host, url.rest))
+        let origin = self.client_origin(path).filter(|_| !asks_for_tls)?;
+        Some([&origin, path, url.rest].concat())
     }
 }
 
@@ -292,6 +331,18 @@ fn is_same_host(first: &str, second: &str) -> bool {
 mod tests {
     use super::*;
 
+    const PLAIN: Mapping<'_> = Mapping {
+        target_has_tls: false,
+        server_name: None,
+        target_host: "b",
+        target_path: "",
+        scheme: "https",
+        host: "gw",
+        forwarded_host: None,
+        api_path: "/app",
+        path_info: "/x",
+    };
+
     /// Each line has the API's path, the target, the request's path below the API, the backend's `Location` and the client's.
     const CASES: &str = "
         /     b:8000      /items  http://b:8000/items/?a=/b#c  https://gw/items/?a=/b#c
@@ -342,13 +393,9 @@ mod tests {
         for case in ROUTED_CASES.trim().lines() {
             let words: Vec<_> = case.split_whitespace().collect();
             let mapping = Mapping {
-                target_has_tls: false,
-                target_host: "b",
-                target_path: "",
-                scheme: "https",
-                host: "gw",
                 api_path: words[0].trim_end_matches('/'),
                 path_info: words[2],
+                ..PLAIN
             };
             let mapped =
                 mapping.apply_routed(words[3], words[1], |path| path.starts_with("/other/"));
@@ -357,15 +404,73 @@ mod tests {
     }
 
     #[test]
+    fn behind_a_proxy_that_changes_the_host_a_location_names_no_inner_one() {
+        let mapping = Mapping {
+            forwarded_host: Some("shop.test"),
+            ..PLAIN
+        };
+        for (location, expected) in [
+            ("http://b/login?a", Some("/app/login?a")),
+            ("http://gw/login", Some("/app/login")),
+            (
+                "https://shop.test/login",
+                Some("https://shop.test/app/login"),
+            ),
+            (
+                "http://shop.test/app/login",
+                Some("https://shop.test/app/login"),
+            ),
+            ("https://id.test/login", None),
+        ] {
+            assert_eq!(
+                mapping.apply(location, |_| false).as_deref(),
+                expected,
+                "{location}"
+            );
+        }
+        let at_root = Mapping {
+            api_path: "",
+            ..mapping
+        };
+        for location in [
+            "http://b//other.test",
+            "http://b/\\other.test",
+            "http://gw//other.test",
+        ] {
+            assert_eq!(at_root.apply(location, |_| false), None, "{location}");
+        }
+    }
+
+    #[test]
+    fn a_target_may_name_itself_as_its_certificate_does() {
+        for (target_host, location, is_mapped) in [
+            ("10.0.0.5", "https://inner.test/y", true),
+            ("[::1]", "https://inner.test/y", true),
+            ("10.0.0.5:8443", "https://inner.test:8443/y", true),
+            ("10.0.0.5:8443", "https://inner.test/y", false),
+        ] {
+            let mapping = Mapping {
+                target_has_tls: true,
+                server_name: Some("inner.test"),
+                target_host,
+                ..PLAIN
+            };
+            let mapped = mapping.apply(location, |_| false);
+            assert_eq!(
+                mapped.as_deref(),
+                is_mapped.then_some("https://gw/app/y"),
+                "{location}"
+            );
+        }
+    }
+
+    #[test]
     fn only_a_destination_below_the_api_is_mapped() {
         let mapping = Mapping {
-            target_has_tls: false,
-            target_host: "b",
             target_path: "/dav",
-            scheme: "https",
-            host: "gw",
             api_path: "/files",
             path_info: "/a",
+            ..PLAIN
         };
         for (destination, expected) in [
             ("https://gw/files/b%20c", Some("http://sent/dav/b%20c")),
@@ -384,13 +489,11 @@ mod tests {
             let (target_host, target_path) =
                 words[1].split_at(words[1].find('/').unwrap_or(words[1].len()));
             let mapping = Mapping {
-                target_has_tls: false,
                 target_host,
                 target_path,
-                scheme: "https",
-                host: "gw",
                 api_path: words[0].trim_end_matches('/'),
                 path_info: words[2],
+                ..PLAIN
             };
             let mapped = mapping.apply(words[3], |path| path.starts_with("/other/"));
             assert_eq!(mapped.as_deref().unwrap_or("same"), words[4], "{case}");

@@ -38,15 +38,16 @@ fn a_redirect_to_the_target_leads_back_through_the_edge() {
     }
     let definition = short(&json!({"path": "/shop", "target": url}));
     for edge in both_definitions(&definition).map(Edge::behind_proxy) {
-        let response = get(
-            edge.address,
-            "/shop/items",
-            &[("X-Forwarded-Proto", "https")],
-        );
-        assert_eq!(
-            response.header("location"),
-            Some("https://gateway.test/shop/items/?page=2")
-        );
+        for (field, expected) in [
+            (("X-Forwarded-Proto", "https"), "https://gateway.test"),
+            (("Forwarded", "proto=https"), "https://gateway.test"),
+            (("X-Forwarded-Host", "shop.test"), ""),
+            (("Forwarded", "host=shop.test"), ""),
+        ] {
+            let response = get(edge.address, "/shop/items", &[field]);
+            let expected = format!("{expected}/shop/items/?page=2");
+            assert_eq!(response.header("location"), Some(&*expected), "{field:?}");
+        }
     }
 }
 

@@ -8,6 +8,7 @@ mod content;
 mod cookie;
 mod field_kind;
 mod field_map;
+mod forwarded;
 mod header_name;
 mod header_value;
 mod headers;

@@ -142,18 +142,10 @@ impl ExchangeRequest {
     /// Returns the scheme that the client used, which differs from `scheme` behind a trusted proxy that ends TLS.
     #[must_use]
     pub fn client_scheme(&self) -> &'static str {
-        const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
-        let forwarded = self
-            .headers
-            .find_text(&FORWARDED_PROTO)
-            .filter(|_| self.is_from_trusted_proxy);
-        // Traefik writes `wss` for WebSocket.
-        let is_secure = |scheme: &str| {
-            scheme.eq_ignore_ascii_case("https") || scheme.eq_ignore_ascii_case("wss")
-        };
-        match forwarded.and_then(|list| list.split(',').next()) {
-            Some(first) if is_secure(first.trim()) => "https",
-            _ => self.scheme,
+        if self.is_from_trusted_proxy && self.headers.is_forwarded_secure() {
+            "https"
+        } else {
+            self.scheme
         }
     }
 

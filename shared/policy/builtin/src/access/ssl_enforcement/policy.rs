@@ -1,7 +1,7 @@
 //! Compiles and runs the `ssl-enforcement` policy.
 
 use bytes::Bytes;
-use http::{HeaderName, StatusCode, header::FORWARDED};
+use http::{HeaderName, StatusCode};
 use tidegate_expression::Requirements;
 use tidegate_policy::{
     ApiTypes, BodyUse, CallerUse, Check, CompileContext, Compiled, ConfigError, Declaration,
@@ -159,18 +159,18 @@ impl InlinePolicy for Enforcement {
 
 /// Whether the front proxy reports that the client connected over HTTPS.
 fn is_forwarded_secure(request: &ExchangeRequest) -> bool {
-    let text = |name: &HeaderName| request.headers.find_text(name);
-    let is_https = |proto: &str| proto.trim().trim_matches('"').eq_ignore_ascii_case("https");
-    text(&FORWARDED_PROTO).is_some_and(is_https)
-        || text(&FORWARDED).is_some_and(|value| {
-            // The first element is the client's connection (RFC 7239 §4).
-            let nearest = value.split(',').next().unwrap_or_default();
-            nearest.split(';').any(|pair| {
-                pair.split_once('=').is_some_and(|(name, value)| {
-                    name.trim().eq_ignore_ascii_case("proto") && is_https(value)
-                })
-            })
-        })
+    let headers = &request.headers;
+    let schemes = [
+        headers.find_text(&FORWARDED_PROTO),
+        headers.forwarded_parameter("proto"),
+    ];
+    let mut schemes = schemes.into_iter().flatten();
+    schemes.any(|scheme| {
+        scheme
+            .trim()
+            .trim_matches('"')
+            .eq_ignore_ascii_case("https")
+    })
 }
 
 fn reject(status: StatusCode, key: &'static str, message: &'static str) -> Outcome {

@@ -361,5 +361,9 @@ fn hosts(request: &ExchangeRequest) -> String {
         hosts.push(',');
         hosts.push_str(&header_text(host));
     }
+    if let Some(host) = request.headers.forwarded_parameter("host") {
+        hosts.push(';');
+        hosts.push_str(host);
+    }
     hosts
 }

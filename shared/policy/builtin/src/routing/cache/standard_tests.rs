@@ -236,6 +236,24 @@ fn each_scheme_has_its_own_responses() {
 }
 
 #[test]
+fn each_host_that_a_proxy_names_has_its_own_responses() {
+    let cache = filled(ok(&[]));
+    for field in [
+        ("x-forwarded-host", "other.test"),
+        ("forwarded", "host=other.test"),
+    ] {
+        assert!(
+            !is_hit(&mut request(&cache, &[field]), ok(&[])),
+            "{field:?}"
+        );
+    }
+    assert!(is_hit(
+        &mut request(&cache, &[("forwarded", "for=192.0.2.1")]),
+        ok(&[])
+    ));
+}
+
+#[test]
 fn the_fields_of_a_proxy_are_not_stored() {
     let cache = filled(ok(&[("proxy-authentication-info", "nextnonce=a")]));
     let mut exchange = request(&cache, &[]);
