@@ -41,25 +41,29 @@ pub(super) fn map_location(
     endpoint: &CompiledEndpoint,
     client: &ClientUrl<'_>,
 ) {
-    let Some(location) = response.find_text(&LOCATION) else {
-        return;
-    };
-    let mapping = Mapping::of(route, endpoint, client);
-    let mapped = mapping.apply(location, |path| is_other_api(route, client, path));
+    let location = response.find_text(&LOCATION);
+    let mapped = location.and_then(|url| map_url(url, route, endpoint, client));
     set_location(response, mapped);
 }
 
-/// As [`map_location`], for a call for which a step has chosen the path `sent`.
-pub(super) fn map_routed_location(
-    response: &mut Headers,
+/// Returns the spelling for clients of a URL in a response from `endpoint`, unless that is the same.
+pub(super) fn map_url(
+    url: &str,
+    route: &Route<'_>,
+    endpoint: &CompiledEndpoint,
+    client: &ClientUrl<'_>,
+) -> Option<String> {
+    Mapping::of(route, endpoint, client).apply(url, |path| is_other_api(route, client, path))
+}
+
+/// As [`map_url`], for a call for which a step has chosen the path `sent`.
+pub(super) fn map_routed_url(
+    url: &str,
     route: &Route<'_>,
     destination: &Destination<'_>,
     sent: &str,
     client: &ClientUrl<'_>,
-) {
-    let Some(location) = response.find_text(&LOCATION) else {
-        return;
-    };
+) -> Option<String> {
     let mut mapping = Mapping::of(route, &destination.endpoint, client);
     if let Some((target, path)) = &destination.target_override {
         let tls = target.options().tls.as_ref();
@@ -68,8 +72,7 @@ pub(super) fn map_routed_location(
         mapping.target_host = target.authority().to_str().unwrap_or_default();
         mapping.target_path = path.base();
     }
-    let mapped = mapping.apply_routed(location, sent, |path| is_other_api(route, client, path));
-    set_location(response, mapped);
+    mapping.apply_routed(url, sent, |path| is_other_api(route, client, path))
 }
 
 fn is_other_api(route: &Route<'_>, client: &ClientUrl<'_>, path: &str) -> bool {
@@ -78,7 +81,7 @@ fn is_other_api(route: &Route<'_>, client: &ClientUrl<'_>, path: &str) -> bool {
     found.is_some_and(|found| found.context_path != route.context_path)
 }
 
-fn set_location(response: &mut Headers, location: Option<String>) {
+pub(super) fn set_location(response: &mut Headers, location: Option<String>) {
     if let Some(Ok(location)) = location.map(|text| HeaderValue::from_bytes(text.as_bytes())) {
         response.set(LOCATION, location);
     }

@@ -1,6 +1,9 @@
 //! What existing applications expect of a proxy, behind a short manifest.
 
-use std::io::{Read as _, Write as _};
+use std::{
+    io::{Read as _, Write as _},
+    sync::atomic::{AtomicUsize, Ordering},
+};
 
 use serde_json::json;
 use tidegate_edge_http::WorkerSettings;
@@ -294,4 +297,27 @@ fn a_rejected_path_is_recorded_under_its_api() {
         assert!(text.contains(part), "{part} in {text}");
     }
     assert!(!text.contains("secret"), "{text}");
+}
+
+#[test]
+fn the_page_that_a_form_redirects_to_is_not_served_from_the_cache() {
+    let reads = AtomicUsize::new(0);
+    let upstream = Upstream::responding(move |received| {
+        if received.head.starts_with("POST") {
+            return "HTTP/1.1 303 See Other\r\nlocation: /v1/posts/1\r\ncontent-length: 0\r\n\r\n"
+                .to_owned();
+        }
+        let read = reads.fetch_add(1, Ordering::Relaxed);
+        format!("HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\n{read}")
+    });
+    let edge = Edge::serving(vec![short(&json!({
+        "path": "/blog",
+        "target": format!("{}/v1", upstream.url()),
+        "request": [{"policy": "cache", "configuration": {"cacheName": "pages"}}],
+        "resources": [{"name": "pages", "type": "cache"}],
+    }))]);
+    let read = || get(edge.address, "/blog/posts/1", &[]).body;
+    assert_eq!([read(), read()], ["0", "0"]);
+    send(edge.address, "POST", "/blog/comments", &[], "");
+    assert_eq!(read(), "1");
 }

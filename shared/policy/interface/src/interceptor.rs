@@ -71,6 +71,9 @@ pub trait Invocation {
     /// call then prefers. After a call, it returns the group that has responded.
     fn split_group(&mut self, exchange: &Exchange) -> Option<Text>;
 
+    /// Returns how the edge spells a URL of the last response for the client, unless it leaves that as it is.
+    fn client_url(&self, exchange: &Exchange, url: &str) -> Option<String>;
+
     /// Returns whether the last call, whose error is `failure`, has failed so far. `None` means that the call says
     /// nothing about the endpoint, as when the client is at fault or the edge has shed it.
     fn has_failed(&self, exchange: &Exchange, failure: Option<&Failure>) -> Option<bool>;

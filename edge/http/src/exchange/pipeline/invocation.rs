@@ -9,7 +9,7 @@ use tidegate_policy::{
     Invoker, MockResponse, RequestStream,
 };
 
-use super::state::RequestPipeline;
+use super::{client_url::client_url, state::RequestPipeline};
 use crate::exchange::{
     call::{ResponseReader, Transfer, attempt_reachable, failover},
     protocol::AnyProtocol,
@@ -129,6 +129,10 @@ impl Invocation for Layer<'_, '_> {
             Some(called) if transfer.has_responded => called.destination.group?.name(),
             _ => transfer.balancing.peek_group(exchange, worker, endpoints)?,
         }))
+    }
+
+    fn client_url(&self, exchange: &Exchange, url: &str) -> Option<String> {
+        client_url(url, exchange, self.transfer, self.protocol)
     }
 
     fn has_failed(&self, exchange: &Exchange, failure: Option<&Failure>) -> Option<bool> {

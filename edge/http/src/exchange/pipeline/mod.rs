@@ -1,6 +1,7 @@
 //! The phases of one request, in the order of Gravitee APIM 4.6. They know its protocol only as a `Protocol`.
 
 mod access;
+mod client_url;
 mod flows;
 mod grpc_web;
 mod guards;

@@ -1,19 +1,19 @@
 //! Completes the response: errors, common headers and the record.
 
-use http::{HeaderMap, HeaderValue, StatusCode, header::CONTENT_LENGTH};
+use http::{
+    HeaderMap, HeaderValue, StatusCode,
+    header::{CONTENT_LENGTH, LOCATION},
+};
 use tidegate_edge_transport::{body::Body, message::Response, server::Reply};
 use tidegate_policy::{Failure, entity_tag::repeat_held_tag};
 
-use super::state::RequestPipeline;
+use super::{client_url::client_url, state::RequestPipeline};
 use crate::{
     compression::compress,
     cors::CorsRequest,
     error_response,
     exchange::{
-        call::routed_path,
-        client::CLIENT_IDENTIFIER,
-        location::{ClientUrl, map_location, map_routed_location},
-        transaction_ids::TransactionIds,
+        client::CLIENT_IDENTIFIER, location::set_location, transaction_ids::TransactionIds,
     },
 };
 
@@ -153,22 +153,12 @@ impl RequestPipeline<'_> {
         }
     }
 
-    /// Runs after all steps, so that one which rewrites URLs itself finds the endpoint's. The rule of a route passes responses
-    /// unchanged.
+    /// Runs after all steps, so that one which rewrites URLs itself finds the endpoint's.
     fn map_location(&mut self) {
-        if let Some(called) = &self.transfer.called
-            && self.protocol.rule().is_none()
-        {
-            let route = self.transfer.route;
-            let destination = &called.destination;
-            let sent = routed_path(&self.exchange, destination);
-            let client = ClientUrl::of(&self.exchange.request);
-            let headers = &mut self.exchange.response.headers;
-            match sent {
-                Some(sent) => map_routed_location(headers, route, destination, &sent, &client),
-                None => map_location(headers, route, &destination.endpoint, &client),
-            }
-        }
+        let location = self.exchange.response.headers.find_text(&LOCATION);
+        let mapped = location
+            .and_then(|url| client_url(url, &self.exchange, &self.transfer, &*self.protocol));
+        set_location(&mut self.exchange.response.headers, mapped);
     }
 
     /// Builds the final response.

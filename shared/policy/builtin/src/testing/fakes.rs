@@ -272,6 +272,10 @@ impl Invocation for FakeEndpoint {
 
     fn copy_response(&mut self, _bytes_max: usize, _receiver: BodyReceiver) {}
 
+    fn client_url(&self, _exchange: &Exchange, _url: &str) -> Option<String> {
+        None
+    }
+
     fn split_group(&mut self, _exchange: &Exchange) -> Option<Text> {
         None
     }

@@ -8,6 +8,7 @@ use http::{
     HeaderName,
     header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST},
 };
+use percent_encoding::percent_decode_str;
 use tidegate_expression::Value;
 use tidegate_model::SecretName;
 use tidegate_policy::{Exchange, ExchangeRequest, Principal, header_text};
@@ -251,11 +252,9 @@ impl Parts {
     }
 }
 
-/// Returns the key of the generation of the request's URL, which is the same for all callers and methods.
-pub(super) fn url_key(exchange: &Exchange) -> String {
+/// Returns the key of the generation of a path at the request's host. It is the same for all callers, methods and queries.
+pub(super) fn generation_key(exchange: &Exchange, path: &str) -> String {
     let api = &exchange.api;
-    let request = &exchange.request;
-    let query = request.query.to_text();
     // No other key begins with `@`. A collision would only invalidate more.
     let key = [
         "@",
@@ -263,10 +262,10 @@ pub(super) fn url_key(exchange: &Exchange) -> String {
         "/",
         api.id.as_str(),
         "_",
-        request.host(),
-        request.path.raw(),
-        "?",
-        query.as_deref().unwrap_or_default(),
+        exchange.request.host(),
+        percent_decode_str(path)
+            .decode_utf8_lossy()
+            .trim_end_matches('/'),
     ]
     .concat();
     if key.len() > PLAIN_BYTES_MAX {

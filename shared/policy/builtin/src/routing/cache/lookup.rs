@@ -15,7 +15,7 @@ use tidegate_policy::{
 
 use super::conditional::{apply_preconditions, needs_endpoint};
 use super::freshness::{Freshness, forbids_storing, freshness, is_public, stated_age};
-use super::invalidation::{CachedUrl, Generation};
+use super::invalidation::{CachedPath, Generation};
 use super::key::{Key, SentKey, hashed};
 use super::protocols::{cacheable_model, is_stored_route, is_unfit_for_reuse};
 use super::stored::{self, CachedResponse, Metadata};
@@ -43,7 +43,7 @@ pub(super) struct CacheRules {
 /// Cache lookup for one exchange.
 #[derive(Debug)]
 pub(super) struct Lookup {
-    pub(super) url: CachedUrl,
+    pub(super) path: CachedPath,
     pub(super) key: Key,
     pub(super) is_model_call: bool,
     /// Whether the request is cached only if its body is buffered.
@@ -80,7 +80,7 @@ impl Interceptor for Lookup {
                 .complete(exchange, inner.split_group(exchange).as_deref(), &sent);
             // Together, so that a hit waits for a remote cache once.
             let finding = self.find_for_caller(&key, exchange, services);
-            let (generation, stored) = join(self.url.generation(services), finding).await;
+            let (generation, stored) = join(self.path.generation(services), finding).await;
             let generation = match generation {
                 Ok(Some(current)) => match stored {
                     Some(stored) if stored.metadata.generation == current => {
@@ -90,7 +90,7 @@ impl Interceptor for Lookup {
                     _ => Some(current),
                 },
                 Ok(None) => {
-                    self.url
+                    self.path
                         .begin_generation(self.rules.time_to_live, services)
                         .await
                 }
@@ -150,12 +150,12 @@ impl Lookup {
         request: &Headers,
         services: &Services,
     ) -> Option<CachedResponse> {
-        let first = get(&*self.url.cache, key, services).await?;
+        let first = get(&*self.path.cache, key, services).await?;
         let selected = variant(&first.headers, request)?;
         if selected == first.metadata.variant {
             return Some(first);
         }
-        let other = get(&*self.url.cache, &selected.key_beside(key)?, services).await?;
+        let other = get(&*self.path.cache, &selected.key_beside(key)?, services).await?;
         (variant(&other.headers, request)? == other.metadata.variant).then_some(other)
     }
 
@@ -200,7 +200,7 @@ impl Lookup {
             .complete(exchange, inner.split_group(exchange).as_deref(), sent);
         let own = self.key.of_session(&shared);
         let entry = Entry {
-            cache: Arc::clone(&self.url.cache),
+            cache: Arc::clone(&self.path.cache),
             key: own
                 .filter(|_| !is_public(&exchange.response.headers))
                 .unwrap_or(shared),

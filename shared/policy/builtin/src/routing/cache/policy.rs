@@ -17,8 +17,8 @@ use tidegate_policy::{
 use super::{
     action::{Action, take_action},
     config::{CacheConfig, CacheScope},
-    invalidation::{CachedUrl, Invalidation},
-    key::{Key, url_key},
+    invalidation::{CachedPath, Invalidation},
+    key::{Key, generation_key},
     lookup::{CacheRules, Lookup},
     protocols::{is_cacheable, is_model_call, may_have_body},
 };
@@ -141,9 +141,9 @@ impl AsyncPolicy for CacheStep {
         if !self.methods.contains(&exchange.request.method) {
             // Without its cache, a write has nothing to invalidate.
             if !exchange.request.method.is_safe()
-                && let Ok(url) = self.url(exchange)
+                && let Ok(path) = self.path(exchange)
             {
-                exchange.interceptors.push(Arc::new(Invalidation(url)));
+                exchange.interceptors.push(Arc::new(Invalidation(path)));
             }
             return Progress::CONTINUE;
         }
@@ -166,21 +166,21 @@ impl AsyncPolicy for CacheStep {
 }
 
 impl CacheStep {
-    fn url(&self, exchange: &Exchange) -> Result<CachedUrl, String> {
+    fn path(&self, exchange: &Exchange) -> Result<CachedPath, String> {
         let name = self
             .resource
             .evaluate_text(exchange)
             .map_err(|error| format!("cacheName: {error}"))?
             .unwrap_or_default();
         let cache = exchange.api.resources.cache(name.trim());
-        Ok(CachedUrl {
+        Ok(CachedPath {
             cache: Arc::clone(cache.map_err(|error| error.to_string())?),
-            key: url_key(exchange),
+            key: generation_key(exchange, exchange.request.path.raw()),
         })
     }
 
     fn lookup(&self, exchange: &Exchange, is_refresh: bool) -> Result<Option<Lookup>, String> {
-        let url = self.url(exchange)?;
+        let path = self.path(exchange)?;
         let custom = match &self.key {
             None => None,
             Some(key) => key
@@ -189,7 +189,7 @@ impl CacheStep {
         };
         let custom = custom.as_deref().unwrap_or_default();
         Ok(is_cacheable(exchange, custom).then(|| Lookup {
-            url,
+            path,
             key: Key::new(&exchange.request, custom, self.scope),
             is_model_call: is_model_call(exchange),
             may_have_body: may_have_body(&exchange.request),

@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use http::uri::{Authority, PathAndQuery};
 use http::{HeaderMap, HeaderValue, Method};
 use serde_json::json;
-use tidegate_policy::{Exchange, Phase};
+use tidegate_policy::{Exchange, ExchangeRequest, Phase};
 
 use super::freshness::{Freshness, freshness};
 use crate::testing::fakes::{FakeCache, FakeEndpoint, FakeReply};
@@ -340,13 +341,49 @@ fn a_successful_write_invalidates_its_url_for_all_callers() {
     }
 }
 
+/// Returns a request for `target` at the host `shop.test`.
+fn request_for(cache: &Arc<FakeCache>, target: &'static str) -> Exchange {
+    let mut exchange = request(cache, &[]);
+    let target = PathAndQuery::from_static(target);
+    exchange.request = ExchangeRequest::new(Method::GET, target, "/".into());
+    exchange.request.authority = Some(Authority::from_static("shop.test"));
+    exchange
+}
+
 #[test]
-fn a_write_keeps_the_responses_of_other_urls() {
+fn a_write_invalidates_its_path_and_those_that_its_response_names() {
+    let cases: [(&str, Fields, bool); 11] = [
+        ("/users/a@b", &[], false),
+        ("/users/a@b/?force", &[], false),
+        ("/users/a%40b", &[], false),
+        ("/users", &[], true),
+        ("/users/a@b/notes", &[], true),
+        ("/users", &[("location", "/users/a@b#top")], false),
+        (
+            "/users",
+            &[("location", "https://Shop.test/users/a@b")],
+            false,
+        ),
+        ("/users/a@b/notes/", &[("location", "../")], false),
+        ("/users/new", &[("content-location", "a%40b")], false),
+        ("/users", &[("location", "https://id.test/users/a@b")], true),
+        ("/users", &[("location", "http://[")], true),
+    ];
+    for (target, fields, is_kept) in cases {
+        let cache = Arc::default();
+        let read = || is_hit(&mut request_for(&cache, "/users/a@b?page=2"), ok(&[]));
+        assert!(!read());
+        let mut writer = request_for(&cache, target);
+        writer.request.method = Method::POST;
+        is_hit(&mut writer, FakeReply::Response(201, fields, ""));
+        assert_eq!(read(), is_kept, "{target} {fields:?}");
+    }
+}
+
+#[test]
+fn a_write_keeps_the_responses_of_other_hosts() {
     let cache = filled(ok(&[]));
     write(request(&cache, &[("host", "other.test")]), Method::PUT, 204);
-    let mut other_query = request(&cache, &[]);
-    other_query.request.query.append("more".into(), None);
-    write(other_query, Method::PUT, 204);
     assert!(is_hit(&mut request(&cache, &[]), ok(&[])));
 }
 
