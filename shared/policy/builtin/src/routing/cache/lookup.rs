@@ -361,15 +361,18 @@ impl CacheRules {
         {
             return None;
         }
+        // A client that polls a job would never see it end.
+        let is_pending = self.condition.is_none() && response.status == StatusCode::ACCEPTED;
+        let default = (!is_pending).then_some(self.time_to_live);
         if !self.honours_cache_headers {
-            return Some(self.time_to_live);
+            return default;
         }
         if forbids_storing(&exchange.request.headers) {
             return None;
         }
         match freshness(&response.headers, exchange.request.timestamp_ms) {
             Freshness::Never => None,
-            Freshness::Unspecified => Some(self.time_to_live),
+            Freshness::Unspecified => default,
             Freshness::For(max_age) => Some(max_age.min(self.time_to_live)),
         }
     }

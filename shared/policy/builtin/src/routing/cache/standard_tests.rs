@@ -214,6 +214,27 @@ fn a_response_that_concerns_one_request_serves_no_other() {
 }
 
 #[test]
+fn a_202_is_stored_only_with_a_lifetime() {
+    let cases: [(Fields, bool, usize); 3] = [
+        (&[], true, 2),
+        (&[], false, 2),
+        (&[("cache-control", "max-age=5")], true, 1),
+    ];
+    for (fields, honours_headers, calls) in cases {
+        let configuration =
+            json!({"cacheName": "responses", "useResponseCacheHeaders": honours_headers});
+        let cache = Arc::default();
+        let mut endpoint = FakeEndpoint::new([FakeReply::Response(202, fields, "pending")]);
+        for _ in 0..2 {
+            let mut exchange = request(&cache, &[]);
+            assert!(run("cache", &configuration, Phase::Request, &mut exchange).is_continue());
+            endpoint.around(&mut exchange, &services()).unwrap();
+        }
+        assert_eq!(endpoint.calls, calls, "{fields:?} {honours_headers}");
+    }
+}
+
+#[test]
 fn preconditions_that_only_the_endpoint_can_evaluate_reach_it() {
     let cache = filled(ok(&[]));
     for field in [("if-match", "\"a\""), ("if-unmodified-since", DATE)] {
