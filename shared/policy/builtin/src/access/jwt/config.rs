@@ -81,7 +81,7 @@ pub struct JwtConfig {
     /// Whether the token's client needs a subscription to the plan. Default true.
     #[schemars(extend("default" = true, "x-since" = 8))]
     pub require_subscription: Option<bool>,
-    /// Signature algorithm; tokens that use another are rejected. Default `RSA_RS256`, or for the key set of an `issuer`, that of each key.
+    /// Signature algorithm; tokens that use another are rejected. Default `RSA_RS256`, or for a key set, that of each key.
     #[schemars(extend("default" = "RSA_RS256"))]
     pub signature: Option<Signature>,
     /// Where the key is found. Default `GIVEN_KEY`.
@@ -307,12 +307,6 @@ impl JwtConfig {
     /// Fails on the first invalid field.
     pub fn parse(configuration: &Value) -> Result<Self, ConfigError> {
         read(configuration)
-    }
-
-    /// Returns the only algorithm for the keys of a set; `None` if each key has its own.
-    pub(super) fn key_set_signature(&self) -> Option<Signature> {
-        self.signature
-            .or(self.issuer.is_none().then(Signature::default))
     }
 
     /// Returns whether public keys verify the tokens, so that a provider may sign for other APIs too, and no field decides on the audience.

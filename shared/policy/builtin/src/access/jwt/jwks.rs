@@ -111,7 +111,7 @@ impl KeySets {
             use_system_proxy: config.use_system_proxy,
             response_bytes_max: SET_BYTES_MAX,
         });
-        let signature = config.key_set_signature();
+        let signature = config.signature;
         let spec = Arc::new(FetchSpec {
             options: Arc::new(options),
             accept: "application/json, application/jwk-set+json",

@@ -113,7 +113,7 @@ fn a_key_of_the_issuer_verifies_with_its_own_algorithm_but_never_as_a_secret() {
     let named_set = json!({"publicKeyResolver": "JWKS_URL", "resolverParameter": KEY_SET});
     for (changes, status) in [
         (json!({"signature": "RSA_RS256"}), 401),
-        (merged(&named_set, &json!({"issuer": null})), 401),
+        (merged(&named_set, &json!({"issuer": null})), 200),
         (named_set, 200),
     ] {
         let options = merged(&options, &changes);

@@ -92,7 +92,7 @@ impl JwtVerifier {
         let keys = Keys::compile(config)?;
         Ok(Self {
             signature: if matches!(keys, Keys::Sets(_)) {
-                config.key_set_signature()
+                config.signature
             } else {
                 Some(config.signature.unwrap_or_default())
             },
