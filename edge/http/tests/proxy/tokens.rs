@@ -119,6 +119,8 @@ fn a_plan_reads_the_token_from_its_cookie() {
         "{response:?}"
     );
     assert_eq!(with_token(&edge, &good).status, 200);
+    let quoted = format!("access=\"{good}\"");
+    assert_eq!(get(edge.address, "/", &[("Cookie", &quoted)]).status, 200);
     for (cookies, authorization) in [
         (format!("other={good}"), "Basic eA==".to_owned()),
         (format!("access={good}x"), "Basic eA==".to_owned()),

@@ -47,6 +47,8 @@ pub fn bearer_in_header(request: &ExchangeRequest) -> Option<Text> {
 pub(crate) fn bearer_token_or_cookie(request: &ExchangeRequest, name: &str) -> Option<Text> {
     let all = request.headers.find_all(&COOKIE).flat_map(cookies);
     let in_cookies = all
+        // RFC 6265 §4.1.1 allows quotes around a value.
+        .map(|(own, value)| (own, value.strip_circumfix(b"\"", b"\"").unwrap_or(value)))
         // An empty value is what a logout leaves.
         .filter(|(own, value)| *own == name.as_bytes() && !value.is_empty())
         .map(|(_, value)| Text::from(bounded(std::str::from_utf8(value).unwrap_or_default())));
