@@ -61,12 +61,21 @@ pub fn last_discard(
     Ok(reason.filter(|_| is_unchanged && is_recent))
 }
 
-/// Returns the error of each sender that is retrying, or has a [`last_discard`]. A sender is `ENVIRONMENT/NOTIFIER`, or the
+/// What has gone wrong for a sender, with the error.
+#[derive(Debug)]
+pub enum SenderFailure {
+    /// Its events wait.
+    Retrying(String),
+    /// Nothing fails now, but it has a [`last_discard`].
+    Discarded(String),
+}
+
+/// Returns the failure of each sender that has one. A sender is `ENVIRONMENT/NOTIFIER`, or the
 /// e-mails to the users of an environment.
 ///
 /// # Errors
 /// The state cannot be read.
-pub fn by_sender(state: &dyn StateReader) -> Result<BTreeMap<String, String>, ReadError> {
+pub fn by_sender(state: &dyn StateReader) -> Result<BTreeMap<String, SenderFailure>, ReadError> {
     let mut errors = BTreeMap::new();
     for environment in query::environments(state, None, query::PAGE_MAX)?.items {
         let environment = &environment.value.id;
@@ -76,7 +85,8 @@ pub fn by_sender(state: &dyn StateReader) -> Result<BTreeMap<String, String>, Re
             for discard in page.items {
                 let notifier = &discard.value.id;
                 let sender = sender_name(state, environment, notifier)?;
-                errors.extend(sender.zip(last_discard(state, environment, notifier)?));
+                let reason = last_discard(state, environment, notifier)?;
+                errors.extend(sender.zip(reason.map(SenderFailure::Discarded)));
             }
             after = page.next;
             if after.is_none() {
@@ -95,7 +105,7 @@ pub fn by_sender(state: &dyn StateReader) -> Result<BTreeMap<String, String>, Re
             } else {
                 Some(format!("e-mails to the users of {}", batch.environment))
             };
-            errors.extend(sender.map(|sender| (sender, batch.error)));
+            errors.extend(sender.map(|sender| (sender, SenderFailure::Retrying(batch.error))));
         }
     }
     Ok(errors)

@@ -195,6 +195,8 @@ fn an_event_that_the_webhook_rejects_delays_no_other() -> anyhow::Result<()> {
         last_error(&system, "hook")?,
         "API_STOPPED was discarded: the webhook responded with status 400"
     );
+    let message = finding(&system, "NOTIFICATIONS_FAILING")?.unwrap_or_default();
+    assert!(message.contains("have discarded an event"), "{message}");
     apply_notifier(&system, "hook", &spec("/repaired"))?;
     assert!(system.json(&["get", "notifier", "hook"])?["lastError"].is_null());
     system.ok(&["delete", "notifier", "hook"]).map(drop)

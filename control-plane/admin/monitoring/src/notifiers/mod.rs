@@ -9,7 +9,7 @@ pub(crate) mod rights;
 mod service;
 mod suspension;
 
-pub use tidegate_control_notify::failures::by_sender as failures;
+pub use tidegate_control_notify::failures::{SenderFailure, by_sender as failures};
 
 pub use self::{
     events::of_subscription as subscription_events,
