@@ -45,6 +45,7 @@ struct Case {
     security: &'static str,
     /// Steps of its request flow.
     steps: &'static str,
+    resources: &'static str,
     key: Option<&'static str>,
 }
 
@@ -53,31 +54,43 @@ const CASES: &[Case] = &[
         name: "keyless pass-through",
         security: "key-less",
         steps: "",
+        resources: "",
         key: None,
     },
     Case {
         name: "keyless with a header policy",
         security: "key-less",
         steps: HEADER_STEP,
+        resources: "",
         key: None,
     },
     Case {
         name: "keyless with a property in a header",
         security: "key-less",
         steps: PROPERTY_STEP,
+        resources: "",
         key: None,
     },
     Case {
         name: "keyless with a secret in a header",
         security: "key-less",
         steps: SECRET_STEP,
+        resources: "",
         key: None,
     },
     Case {
         name: "API key + rate limit + header policy",
         security: "api-key",
         steps: LIMIT_AND_HEADER_STEPS,
+        resources: "",
         key: Some(KEY),
+    },
+    Case {
+        name: "keyless cache hit",
+        security: "key-less",
+        steps: r#"{"policy": "cache", "configuration": {"cacheName": "responses"}}"#,
+        resources: r#"{"name": "responses", "type": "cache", "configuration": {}}"#,
+        key: None,
     },
 ];
 
@@ -120,8 +133,8 @@ pub(crate) fn count() -> anyhow::Result<()> {
         };
         let each = per_request(None)?;
         let more = match before.replace(each) {
-            Some(before) => format!(", {} more", each.saturating_sub(before)),
-            None => String::new(),
+            Some(before) if before < each => format!(", {} more", each - before),
+            Some(_) | None => String::new(),
         };
         let name = case.name;
         writeln!(out, "{name}, 1 KiB: {each} instructions per request{more}")?;
@@ -237,7 +250,10 @@ fn send_requests(address: SocketAddr, key: Option<&str>, requests: u64) -> anyho
 
 fn definition(case: &Case, upstream: SocketAddr) -> String {
     let Case {
-        security, steps, ..
+        security,
+        steps,
+        resources,
+        ..
     } = case;
     let flows = match *steps {
         "" => String::new(),
@@ -250,6 +266,6 @@ fn definition(case: &Case, upstream: SocketAddr) -> String {
             {{"name": "upstream", "type": "http-proxy", "configuration": {{"target": "http://{upstream}"}}}}]}}],
         "plans": [{{"id": "plan", "name": "Plan", "security": {{"type": "{security}"}}, "status": "published"}}],
         "properties": [{{"key": "token", "value": "0123456789abcdef0123456789abcdef"}}],
-        "flows": [{flows}]}}"#
+        "resources": [{resources}], "flows": [{flows}]}}"#
     )
 }
