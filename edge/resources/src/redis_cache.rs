@@ -16,7 +16,7 @@ use redis::{AsyncConnectionConfig, Client, IntoConnectionInfo as _, RedisError};
 use tidegate_net::AddressRule;
 use tidegate_policies::resources::{RedisCacheConfig, RedisSentinel};
 use tidegate_policy::{
-    BoxFuture, Cache, ConfigError, ResourceError, Services,
+    BoxFuture, Cache, ConfigError, Outage, ResourceError, Services,
     budget::{ApiShares, Permit, Resource},
 };
 use tokio::sync::Mutex;
@@ -48,6 +48,9 @@ pub(crate) struct RedisCache {
     lane_connection: Connection,
     /// When the last attempt to connect failed, if it did.
     failed_at: ShortMutex<Option<Instant>>,
+    /// Present from a failed command until a successful one.
+    outage: ShortMutex<Option<Outage>>,
+    name: String,
     timeout: Duration,
     ttl: Option<Duration>,
     /// Prefix of every key: caches of other APIs may share the same Redis.
@@ -80,6 +83,8 @@ impl RedisCache {
             worker_connection: Mutex::new(None),
             lane_connection: Mutex::new(None),
             failed_at: ShortMutex::new(None),
+            outage: ShortMutex::new(None),
+            name: name.to_owned(),
             timeout: Duration::from_millis(timeout.clamp(1, TIMEOUT_MS_MAX)),
             ttl: ttl.map(Duration::from_secs),
             prefix: format!("tidegate:{api}:{name}:"),
@@ -133,12 +138,36 @@ impl RedisCache {
     ) -> Result<T, ResourceError> {
         match tokio::time::timeout(self.timeout, operation).await {
             Ok(Ok(response)) => Ok(response),
-            Ok(Err(error)) => Err(ResourceError::Unavailable(format!("{:?}", error.kind()))),
+            // The library's message may quote a key or a password.
+            Ok(Err(error)) => Err(ResourceError::Unavailable(match error.code() {
+                Some(code) => code.to_owned(),
+                None => format!("{:?}", error.kind()),
+            })),
             Err(_elapsed) => Err(ResourceError::Unavailable("Redis timed out".to_owned())),
         }
     }
 
+    /// Runs a command, and keeps the API's health in step with its result.
     async fn run<T: redis::FromRedisValue>(
+        &self,
+        command: &redis::Cmd,
+        services: &Services,
+    ) -> Result<T, ResourceError> {
+        let response = self.send(command, services).await;
+        let mut outage = self.outage.lock();
+        match &response {
+            Ok(_) => *outage = None,
+            // Later errors may only say that the backoff is not over.
+            Err(error) if outage.is_none() => {
+                let message = format!("the cache {} fails: {error}", self.name);
+                *outage = Some(services.report_outage(message));
+            }
+            Err(_) => {}
+        }
+        response
+    }
+
+    async fn send<T: redis::FromRedisValue>(
         &self,
         command: &redis::Cmd,
         services: &Services,

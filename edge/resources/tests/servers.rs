@@ -543,6 +543,37 @@ fn a_failed_login_is_reported_for_the_apis_that_have_limits() {
 }
 
 #[test]
+fn a_failed_login_of_a_cache_is_reported() {
+    let server = redis();
+    for (password, code) in [("", "NOAUTH"), ("mistyped", "WRONGPASS")] {
+        let built = resources(
+            "cache-redis",
+            json!({"password": password, "useSsl": false, "timeout": 20_000,
+                "standalone": {"host": "127.0.0.1", "port": server.port()}}),
+        );
+        let reported = run(async {
+            let services = services();
+            for _ in 0..2 {
+                built
+                    .cache("r")
+                    .unwrap()
+                    .get("k", &services)
+                    .await
+                    .unwrap_err();
+            }
+            services.outages.current()
+        });
+        let [outage] = &reported[..] else {
+            panic!("{reported:?}")
+        };
+        assert_eq!(
+            outage.message,
+            format!("the cache r fails: unavailable: {code}")
+        );
+    }
+}
+
+#[test]
 fn a_cache_logs_in_as_its_user() {
     let server = redis();
     let admin = redis::Client::open(format!("redis://:hush@127.0.0.1:{}", server.port()));

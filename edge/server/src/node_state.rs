@@ -13,6 +13,7 @@ use std::{
 use arc_swap::{ArcSwap, ArcSwapOption};
 use tidegate_edge_core::watch::InitialDiscovery;
 use tidegate_edge_resources::RedisOutage;
+use tidegate_policy::Outages;
 use tidegate_proto::sync::v1::Shedding;
 use tidegate_sync::edge::{Alarm, Position};
 use tokio_util::sync::CancellationToken;
@@ -62,6 +63,8 @@ pub(crate) struct NodeState {
     pub(crate) discovery: InitialDiscovery,
     pub(crate) rollouts: Arc<RolloutCounters>,
     pub(crate) traffic: Arc<TrafficWindow>,
+    /// The services that the policies of APIs cannot use.
+    pub(crate) outages: Arc<Outages>,
     /// Present if limits are counted in Redis.
     pub(crate) redis_outage: ArcSwapOption<RedisOutage>,
     /// What was shed in the last minutes.

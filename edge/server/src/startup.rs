@@ -111,6 +111,7 @@ pub(crate) fn run(config: &Config, secrets: &Secrets) -> anyhow::Result<()> {
     let analytics = analytics(config, &state);
     let tasks = Tasks::new();
     let mut services = services(config, &planes, &limits, exporter, analytics.as_ref());
+    services.outages = Arc::clone(&state.outages);
     services.geolocator = geolocator(config, &runtime, &tasks)?;
     let log_export = exporter.and_then(export::access_log);
     let mut running = planes.start(config, &node, &services, log_export)?;

@@ -21,7 +21,7 @@ use crate::{
 /// The API, its health, and the region, the cause and a part of the message of one reason.
 type Breakage = [&'static str; 5];
 
-const BREAKAGES: [Breakage; 11] = [
+const BREAKAGES: [Breakage; 12] = [
     [
         "down",
         "down",
@@ -36,6 +36,13 @@ const BREAKAGES: [Breakage; 11] = [
     ["shed", "degraded", "eu", "REQUESTS_SHED", "cache_memory"],
     ["global", "degraded", "us", "EDGES_DISCONNECTED", "nyc"],
     ["unlogged", "degraded", "eu", "REQUESTS_FAILING", "are off"],
+    [
+        "issuer",
+        "degraded",
+        "eu",
+        "ENDPOINT_DOWN",
+        "cannot fetch the keys",
+    ],
     ["kafka", "down", "eu", "ENDPOINT_DOWN", "refused"],
     ["messages", "down", "eu", "REQUESTS_FAILING", "refused"],
     ["tcp", "down", "", "NO_EDGE", "protocol"],
@@ -112,6 +119,8 @@ fn definitions(working: SocketAddr, silent: SocketAddr) -> anyhow::Result<String
     let store = "{policy: data-cache, configuration: {resource: values, cacheKey: key, \
                  defaultOperation: SET, value: '{#request.content}'}}";
     let cache = "  resources: [{name: values, type: cache, configuration: {}}]\n";
+    let jwt =
+        format!("{{policy: jwt, configuration: {{issuer: 'http://{UNUSED}', audiences: [shop]}}}}");
     let all = [
         api("down", UNUSED),
         api("slow", silent).replace("  plans:", timeout),
@@ -120,6 +129,7 @@ fn definitions(working: SocketAddr, silent: SocketAddr) -> anyhow::Result<String
         with_steps("secret", secret),
         with_steps("shed", &format!("{store}, {}", mock("stored"))) + cache,
         api("global", working) + "  tags: [us]\n",
+        with_steps("issuer", &jwt),
         api("idle", working),
         api("unlogged", UNUSED) + "  analytics: {enabled: false}\n",
         other_protocols(),
@@ -232,6 +242,15 @@ fn send_requests(edge: SocketAddr) -> anyhow::Result<()> {
         assert_eq!(http::get(edge, "/not-found")?.status, 404);
     }
     assert_eq!(http::get(edge, "/working")?.status, 200);
+    // Its claims are {"iss":"other"}.
+    let token = [(
+        "authorization",
+        "Bearer eyJhbGciOiJSUzI1NiJ9.eyJpc3MiOiJvdGhlciJ9.c2ln",
+    )];
+    assert_eq!(
+        http::request(edge, "GET", "/issuer", &token, b"")?.status,
+        401
+    );
     assert!(!http::get(edge, "/expired")?.text().contains("certificate"));
     for _ in 0..3 {
         assert!(http::request(edge, "POST", "/messages", &[], b"{}")?.status >= 500);

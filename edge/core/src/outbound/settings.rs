@@ -6,7 +6,7 @@ use tidegate_edge_transport::upstream::{ProxyOptions, UpstreamPools};
 use tidegate_model::Secret;
 use tidegate_net::AddressRule;
 use tidegate_policy::{
-    Compute, Geolocator, LastDocuments, Limiter, LocalLimiter, ScriptProcesses, Services,
+    Compute, Geolocator, LastDocuments, Limiter, LocalLimiter, Outages, ScriptProcesses, Services,
     budget::Budgets,
 };
 use tidegate_tracer::Tracer;
@@ -27,6 +27,8 @@ pub struct ServiceSettings {
     pub limiter: Arc<dyn Limiter>,
     /// The key sets and lists that policies have fetched last. Share one across all workers.
     pub last_documents: Arc<LastDocuments>,
+    /// The services that APIs cannot use. Share one across all workers.
+    pub outages: Arc<Outages>,
     /// Runs CPU-heavy work, such as transformations, off the worker. Share one across all workers.
     pub compute: Arc<dyn Compute>,
     /// Runs scripts. Share one across all workers.
@@ -61,6 +63,7 @@ impl ServiceSettings {
             policy_settings: Secret::default(),
             limiter: Arc::new(LocalLimiter::default()),
             last_documents: Arc::default(),
+            outages: Arc::default(),
             compute: Arc::new(ComputeThreads::new(workers)),
             scripts: Arc::new(ComputeThreads::new(workers)),
             slow_scripts: Arc::new(ComputeThreads::with_low_priority(workers)),
@@ -86,6 +89,7 @@ impl ServiceSettings {
             settings: Arc::clone(self.policy_settings.expose()),
             limiter: Arc::clone(&self.limiter),
             last_documents: Arc::clone(&self.last_documents),
+            outages: Arc::clone(&self.outages),
             compute: Arc::clone(&self.compute),
             scripts: Arc::clone(&self.scripts),
             slow_scripts: Arc::clone(&self.slow_scripts),

@@ -336,7 +336,7 @@ impl Attempt<'_> {
         let Some(token) = verifier.read(text) else {
             return Decision::Reject(UNREADABLE);
         };
-        if !verifier.has_issuer(&token, self.exchange) {
+        if !verifier.has_issuer(&token, self.exchange, self.services) {
             self.foreign_token.get_or_insert_with(|| Box::new(token));
             return Decision::Reject(OTHER_ISSUER);
         }

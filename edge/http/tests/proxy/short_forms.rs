@@ -151,9 +151,11 @@ fn each_issuer_has_its_plan_and_its_discovered_keys() {
                 body.len()
             )
         });
-    let (upstream, issuer) = (Upstream::echo("a"), |name| {
-        format!("{}/{name}", provider.url())
-    });
+    let upstream = Upstream::echo("a");
+    let issuer = |name| {
+        let server = if name == "a" { &upstream } else { &provider };
+        format!("{}/{name}", server.url())
+    };
     let plans = ["a", "b"].map(|name| {
         token_plan(name, &json!({"resolverParameter": null, "issuer": issuer(name), "audiences": ["shop"], "requireSubscription": false}))
     });

@@ -104,6 +104,9 @@ impl Reports {
         }
         self.add_stale_secrets(activation);
         self.add_key_faults(activation);
+        for outage in state.outages.current() {
+            self.add(&outage.api, Kind::Endpoint, outage.message);
+        }
         if let Some(outage) = state.redis_outage.load_full() {
             for (api, cause) in outage.affected() {
                 let message = format!("Redis does not count its limits: {cause}");

@@ -26,6 +26,7 @@ mod kind;
 mod last_documents;
 mod limiter;
 mod message;
+mod outages;
 mod outbound;
 mod outcome;
 mod phase;
@@ -83,6 +84,7 @@ pub use limiter::{
     Window,
 };
 pub use message::{ENCRYPTION_KEY_UNAVAILABLE, EntrypointInfo, Message, MessageHeaders};
+pub use outages::{Outage, OutageReport, Outages};
 pub use outbound::{CallError, CallOptions, HttpClient, NameResolver, OutboundCall};
 pub use outcome::{Failure, Outcome, Response};
 pub use phase::Phase;

@@ -12,6 +12,7 @@ use crate::{
     geolocation::Geolocator,
     last_documents::LastDocuments,
     limiter::{Limiter, LocalLimiter},
+    outages::{Outage, OutageReport, Outages},
     outbound::{CallError, HttpClient, NameResolver, OutboundCall},
     script_process::ScriptProcesses,
 };
@@ -43,6 +44,8 @@ pub struct Services {
     pub limiter: Arc<dyn Limiter>,
     /// The documents that policies have fetched last, shared by the workers of a node.
     pub last_documents: Arc<LastDocuments>,
+    /// What APIs cannot use, shared by the workers of a node; see [`Services::report_outage`].
+    pub outages: Arc<Outages>,
     /// Locates addresses, if the node has a database for that.
     pub geolocator: Option<Arc<dyn Geolocator>>,
     /// Settings of the node that policies read, such as `policy.jwt.issuer.<issuer>.<kid>`.
@@ -74,6 +77,7 @@ impl Services {
             step_tracer: None,
             limiter: Arc::new(LocalLimiter::default()),
             last_documents: Arc::default(),
+            outages: Arc::default(),
             geolocator: None,
             settings: Arc::default(),
         }
@@ -96,6 +100,12 @@ impl Services {
             shares,
             ..self.clone()
         }
+    }
+
+    /// Shows `message` in the health of the API, until the result is dropped.
+    pub fn report_outage(&self, message: String) -> Outage {
+        let api = Arc::clone(self.shares.api());
+        self.outages.begin(OutageReport { api, message })
     }
 
     /// Runs `task` in the background.

@@ -16,7 +16,7 @@ use http::{
 };
 use parking_lot::Mutex;
 use tidegate_policy::{
-    CallError, CallOptions, DocumentKey, OutboundCall, Services,
+    CallError, CallOptions, DocumentKey, Outage, OutboundCall, Services,
     budget::{Permit, Resource},
 };
 
@@ -40,6 +40,8 @@ type Locator = fn(&Uri, &[u8]) -> Result<Uri, String>;
 
 /// How to fetch and parse sources of one kind.
 pub(crate) struct FetchSpec<T> {
+    /// What is fetched, for the health of the API.
+    pub(crate) subject: &'static str,
     pub(crate) options: Arc<CallOptions>,
     /// Value of the `Accept` header.
     pub(crate) accept: &'static str,
@@ -80,6 +82,8 @@ struct FetchState {
     started_ms: Option<u64>,
     has_failed: bool,
     cause: Option<String>,
+    /// Present from a failed fetch until a successful one.
+    outage: Option<Outage>,
 }
 
 enum FetchAction {
@@ -156,7 +160,9 @@ impl<T: Send + Sync + 'static> Source<T> {
             match source.download(&services).await {
                 Ok(fetched) => {
                     source.latest.store(Some(Arc::new(fetched)));
-                    source.state.lock().has_failed = false;
+                    let mut state = source.state.lock();
+                    state.has_failed = false;
+                    state.outage = None;
                 }
                 Err(cause) => {
                     if source.latest.load().is_none() {
@@ -164,7 +170,13 @@ impl<T: Send + Sync + 'static> Source<T> {
                             .latest
                             .store(source.last_copy(&services).map(Arc::new));
                     }
-                    source.state.lock().cause = Some(cause);
+                    let mut state = source.state.lock();
+                    // A client may have chosen a derived URL.
+                    if !source.is_derived {
+                        let message = format!("cannot fetch {}: {cause}", source.spec.subject);
+                        state.outage = Some(services.report_outage(message));
+                    }
+                    state.cause = Some(cause);
                 }
             }
         }
@@ -376,17 +388,41 @@ mod tests {
     use super::*;
     use crate::testing::{fakes::FakeHttp, services};
 
-    #[test]
-    fn evicts_idle_failed_sources() {
-        let services = services();
-        let now_ms = services.time_and_random.now_ms();
-        let sources: Sources<()> = Sources::new(Arc::new(FetchSpec {
+    fn spec() -> Arc<FetchSpec<()>> {
+        Arc::new(FetchSpec {
+            subject: "a document",
             options: Arc::default(),
             accept: "application/json",
             authorization: None,
             locate: None,
             read: Box::new(|_content| Ok(())),
-        }));
+        })
+    }
+
+    #[test]
+    fn a_configured_source_is_reported_while_it_fails() {
+        let services = services();
+        let url = Uri::from_static("https://id.test/");
+        let derived = Sources::new(spec()).get_or_insert(&url, 0).unwrap();
+        block_on(derived.refresh(&services));
+        assert_eq!(services.outages.current(), []);
+
+        let source = Arc::new(Source::new(url, &spec()));
+        block_on(source.refresh(&services));
+        let reported = services.outages.current();
+        assert!(
+            reported[0].message.starts_with("cannot fetch a document: "),
+            "{reported:?}"
+        );
+        drop(source);
+        assert_eq!(services.outages.current(), []);
+    }
+
+    #[test]
+    fn evicts_idle_failed_sources() {
+        let services = services();
+        let now_ms = services.time_and_random.now_ms();
+        let sources: Sources<()> = Sources::new(spec());
         let get_or_insert = |number: usize, now_ms| {
             let url: Uri = format!("https://{number}.test/").parse().unwrap();
             sources.get_or_insert(&url, now_ms)
@@ -404,13 +440,7 @@ mod tests {
         services.budgets = Budgets::with_total(Resource::CacheMemory, 1000);
         services.http = FakeHttp::responding(200, &[], &"x".repeat(300));
         let services = services.for_api("shop");
-        let sources: Sources<()> = Sources::new(Arc::new(FetchSpec {
-            options: Arc::default(),
-            accept: "application/json",
-            authorization: None,
-            locate: None,
-            read: Box::new(|_content| Ok(())),
-        }));
+        let sources: Sources<()> = Sources::new(spec());
         let [first, _, third] =
             ["https://a.test/", "https://b.test/", "https://c.test/"].map(|url| {
                 let source = sources.get_or_insert(&Uri::from_static(url), 0).unwrap();

@@ -42,6 +42,7 @@ impl Revocations {
             ..CallOptions::default()
         };
         let spec = FetchSpec {
+            subject: "a list of revoked certificates",
             options: Arc::new(options),
             accept: "application/pkix-crl",
             authorization: None,

@@ -113,6 +113,7 @@ impl KeySets {
         });
         let signature = config.signature;
         let spec = Arc::new(FetchSpec {
+            subject: "the keys for tokens",
             options: Arc::new(options),
             accept: "application/json, application/jwk-set+json",
             authorization: None,

@@ -60,6 +60,7 @@ impl Revocations {
             response_bytes_max: LIST_BYTES_MAX,
         });
         let spec = Arc::new(FetchSpec {
+            subject: "the list of revoked tokens",
             options: Arc::new(options),
             accept: "text/plain",
             authorization: config.auth.as_ref().map_or(Ok(None), authorization)?,

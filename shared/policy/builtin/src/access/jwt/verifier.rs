@@ -19,7 +19,7 @@ use super::{
     claims::{CertificateBinding, TypCheck},
     config::JwtConfig,
     expected::ExpectedClaims,
-    jwks::has_usable_set,
+    jwks::{KeySets, has_usable_set},
     key::Fingerprint,
     keys::{Keys, SignatureResult},
     revocation::Revocations,
@@ -161,8 +161,16 @@ impl JwtVerifier {
 
     /// Whether an unverified token names the configured issuer, if there is one.
     #[must_use]
-    pub fn has_issuer(&self, token: &Token, exchange: &Exchange) -> bool {
-        self.expected.has_issuer(token, exchange)
+    pub fn has_issuer(&self, token: &Token, exchange: &Exchange, services: &Services) -> bool {
+        let has_issuer = self.expected.has_issuer(token, exchange);
+        // No token names a mistyped issuer, so only this fetch can show the mistake in the API's health.
+        if !has_issuer
+            && let Keys::Sets(KeySets::Fixed(source)) = &self.keys
+            && source.latest().is_none()
+        {
+            source.refresh_in_background(services);
+        }
+        has_issuer
     }
 
     /// The headers in which the backend gets claims.
@@ -177,7 +185,7 @@ impl JwtVerifier {
         exchange: &'a mut Exchange,
         services: &'a Services,
     ) -> Verification<'a> {
-        if !self.has_issuer(&token, exchange) {
+        if !self.has_issuer(&token, exchange, services) {
             return Verification::Done(Err(invalid(other_issuer(&token))));
         }
         let signature = match self.signature_of(&token) {

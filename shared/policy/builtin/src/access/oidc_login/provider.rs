@@ -138,6 +138,7 @@ impl Provider {
         ));
         let (options, expected) = (Arc::new(options), issuer.to_owned());
         let spec = FetchSpec {
+            subject: "the metadata of the login provider",
             options: Arc::clone(&options),
             accept: "application/json",
             authorization: None,
