@@ -56,7 +56,7 @@ fn the_tokens_of_keycloak_are_accepted_as_written() -> anyhow::Result<()> {
     let script = format!(
         r#"cat >> invoices.yaml <<'YAML'
 {rule}YAML
-tidegate apply -f invoices.yaml --deploy --wait > /dev/null 2>&1
+tidegate apply -f invoices.yaml --deploy --wait --allow-breaking > /dev/null 2>&1
 curl -s {issuer}/protocol/openid-connect/token -d 'grant_type=password&client_id=shop-web&username=ben&password=secret' | jq -r .access_token > no-role
 for file in token service-token no-role; do curl -s -o /dev/null -w '%{{http_code}}\n' --oauth2-bearer "$(cat $file)" http://{edge}/invoices; done"#,
         issuer = provider.issuer(),
