@@ -9,6 +9,7 @@ from harness.model import Api, Differs, Expected, Json
 SHOW_KEY = {"Accept": "text/x-key"}
 NULL = "{#context.attributes['none']}"
 FAILING = "{#request.headers['X-None'][0]}"
+USER_AGENT = Differs("A policy calls a service", "service.header.user-agent", None, "tidegate")
 
 
 def named(values: Mapping[str, str | None]) -> list[Json]:

@@ -2,10 +2,11 @@
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from harness.definitions import SERVICE, UNREACHABLE, Variant, flow, set_headers, step
 from harness.model import Api, Case, Differs, Json, Reply
-from subjects._policies import FAILING, NULL, SHOW_KEY, named, policy_api, server_error
+from subjects._policies import FAILING, NULL, SHOW_KEY, USER_AGENT, named, policy_api, server_error
 
 ROW = "`http-callout`, `metrics-reporter`"
 USER = Reply(headers={"X-A": ["1", "2"]}, body='{"name": "ada", "n": 1, "roles": ["a", "b"]}')
@@ -66,4 +67,7 @@ def apis() -> Iterator[Api]:
         "failing-variable": variant({"variables": named({"a": FAILING})}, failed),
         "response": (flow(response=calling(EXIT | {"method": "POST", "body": "{#response.content}"})), OUTCOMES),
     }
+    for name in table.keys() - {"no-proxy", "down", "down-exit", "failing-header"}:
+        steps, cases = table[name]
+        table[name] = steps, [replace(case, differs=[*case.differs, USER_AGENT]) for case in cases]
     yield policy_api("http-callout", table)

@@ -7,7 +7,7 @@ from itertools import product
 
 from harness.definitions import SERVICE, Variant, flow, set_headers, step
 from harness.model import Api, Case, Differs, Json
-from subjects._policies import SHOW_KEY, policy_api, server_error
+from subjects._policies import SHOW_KEY, USER_AGENT, policy_api, server_error
 
 ROW = "`javascript`"
 VALUES = """
@@ -38,6 +38,8 @@ SCRIPTS = {
     "parameters": "request.parameters.remove('p'); request.parameters.add('z', '1')",
     "number": "context.setAttribute('a', 1 + 1)",
     "route": f"context.setAttribute('gravitee.attribute.request.endpoint', '{SERVICE}/other')",
+}
+CALLS = {
     "get": f"var call = httpClient.get('{SERVICE}/a'); call.waitForComplete(); context.setAttribute('a', call.response.body)",
     "send": f"httpClient.send(new Request('{SERVICE}/a', 'POST', {{'X-B': '1'}}, 'text')).waitForComplete()",
 }
@@ -76,6 +78,7 @@ def denied(hook: str, failure: str) -> Iterator[Case]:
 def apis() -> Iterator[Api]:
     table = {str(number): variant("onRequestContentScript", f"String({value})") for number, value in enumerate(VALUES)}
     table |= {name: variant("onRequestScript", script) for name, script in SCRIPTS.items()}
+    table |= {name: variant("onRequestScript", script, USER_AGENT) for name, script in CALLS.items()}
     table |= {
         f"{hook}-{name}": (scripted(hook, FAILURES[name]), denied(hook, name))
         for hook, name in product(HOOKS, FAILURES)

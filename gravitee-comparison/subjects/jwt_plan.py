@@ -9,6 +9,7 @@ from typing import Any
 
 from harness.definitions import SERVICE, flow, set_headers, v4
 from harness.model import Api, Case, Differs, Json, Reply, Subscription
+from subjects._policies import USER_AGENT
 from subjects._tokens import FUTURE, SECRET, bearer, encoded, jwt_plan, token
 
 GOOD = {"azp": "shop", "sub": "ann"}
@@ -101,7 +102,7 @@ def keys() -> Iterator[Api]:
     accept = Differs(
         "A key set is fetched", "service.header.accept", None, "application/json, application/jwk-set+json"
     )
-    cases[0] = replace(cases[0], differs=[accept])
+    cases[0] = replace(cases[0], differs=[accept, USER_AGENT])
     yield api("jwks", rsa | {"publicKeyResolver": "JWKS_URL", "resolverParameter": f"{SERVICE}/keys"}, cases)
 
 
