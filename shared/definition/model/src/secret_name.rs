@@ -1,5 +1,9 @@
 //! The one list of names that suggest a secret, for what no schema describes: headers, attributes and unknown fields.
 
+use std::sync::LazyLock;
+
+use regex::Regex;
+
 /// How strongly a name suggests that its value is a secret.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SecretName {
@@ -26,6 +30,10 @@ const NAMES: [(SecretName, &[&str]); 3] = [
     ]),
 ];
 
+/// The patterns of each level as one expression, because every header of a cached or logged request is tested.
+static EXPRESSIONS: LazyLock<[Regex; 3]> =
+    LazyLock::new(|| NAMES.map(|(level, _)| level.expression()));
+
 impl SecretName {
     /// Returns the patterns of this level and of the stronger ones.
     pub fn patterns(self) -> impl Iterator<Item = &'static str> {
@@ -38,12 +46,45 @@ impl SecretName {
     pub fn matches(self, name: &str) -> bool {
         let mut name = name.to_ascii_lowercase();
         name.retain(|character| character.is_ascii_alphanumeric());
-        self.patterns()
-            .any(|pattern| match pattern.strip_prefix('*') {
-                None => name == pattern,
-                Some(end) => end
-                    .strip_suffix('*')
-                    .map_or_else(|| name.ends_with(end), |part| name.contains(part)),
-            })
+        EXPRESSIONS[self as usize].is_match(&name)
+    }
+
+    #[expect(
+        clippy::expect_used,
+        reason = "the patterns have only letters and stars"
+    )]
+    fn expression(self) -> Regex {
+        let alternatives = Vec::from_iter(self.patterns())
+            .join("|")
+            .replace('*', "[0-9a-z]*");
+        Regex::new(&format!("^(?:{alternatives})$")).expect("a valid expression")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_matches_its_level_and_the_weaker_ones() {
+        for (name, strongest) in [
+            ("accept", None),
+            ("", None),
+            ("oracle", None),
+            ("X-Session-Id", Some(SecretName::Possible)),
+            ("monkeys", Some(SecretName::Possible)),
+            ("ACL", Some(SecretName::Likely)),
+            ("tokenValue", Some(SecretName::Likely)),
+            ("access_token", Some(SecretName::Certain)),
+            ("é.Pass-Word.2", Some(SecretName::Certain)),
+        ] {
+            for (level, _) in NAMES {
+                assert_eq!(
+                    level.matches(name),
+                    Some(level) <= strongest,
+                    "{name} {level:?}"
+                );
+            }
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! The key of a cached response.
 
-use std::fmt::Write as _;
+use std::{fmt::Write as _, sync::LazyLock};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
@@ -9,6 +9,7 @@ use http::{
     header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HOST},
 };
 use percent_encoding::percent_decode_str;
+use regex::Regex;
 use tidegate_expression::Value;
 use tidegate_model::SecretName;
 use tidegate_policy::{Exchange, ExchangeRequest, Principal, header_text};
@@ -27,26 +28,15 @@ const PLAIN_BYTES_MAX: usize = 1024;
 /// Claims that differ between the tokens of one caller.
 const PER_TOKEN_CLAIMS: [&str; 4] = ["exp", "iat", "jti", "nbf"];
 
-/// Parts of the names of headers that say who the caller is.
-const IDENTITY_PARTS: [&str; 12] = [
-    "account",
-    "client-id",
-    "consumer",
-    "customer",
-    "email",
-    "organisation",
-    "organization",
-    "principal",
-    "subject",
-    "tenant",
-    "user",
-    "workspace",
-];
-
-/// Like [`IDENTITY_PARTS`], but too short to count inside another word.
-const IDENTITY_WORDS: [&str; 9] = [
-    "group", "groups", "org", "orgid", "role", "roles", "sub", "team", "uid",
-];
+/// The names of headers that say who the caller is. The words of the second line are too short to count inside another word.
+#[expect(clippy::expect_used, reason = "a constant")]
+static IDENTITY: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(
+        "account|client-id|consumer|customer|email|organi[sz]ation|principal|subject|tenant|user|workspace\
+         |(?:^|[-_])(?:groups?|org|orgid|roles?|sub|team|uid)(?:$|[-_])",
+    )
+    .expect("a valid expression")
+});
 
 /// What a key takes from the request when the step runs.
 #[derive(Debug)]
@@ -340,11 +330,7 @@ fn identifies_caller(name: &str) -> bool {
     }
     let name = name.to_ascii_lowercase();
     let describes_browser = name.ends_with("user-agent") || name == "sec-fetch-user";
-    !describes_browser
-        && (IDENTITY_PARTS.iter().any(|part| name.contains(*part))
-            || name
-                .split(['-', '_'])
-                .any(|word| IDENTITY_WORDS.contains(&word)))
+    !describes_browser && IDENTITY.is_match(&name)
 }
 
 /// Returns the SHA-256 digest in Base64.
